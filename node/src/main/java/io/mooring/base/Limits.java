@@ -239,7 +239,7 @@ public final class Limits {
    * etcd, and less if the heap is smaller than 1 GiB.
    */
   public static int streamWindowBytes() {
-    return (int) Math.max(16 << 10, Math.min(64 << 10, ofHeap(1 << 14)));
+    return (int) Math.max(16 << 10, Math.min(65_535, ofHeap(1 << 14)));
   }
 
   /** Returns a part of the heap in bytes. */

@@ -28,7 +28,7 @@ public final class WireBuffer {
   private static final byte[] NO_CHUNK = {};
 
   private @Nullable ChunkPool pool;
-  private final List<ByteBuffer> full = new ArrayList<>(4);
+  private final List<ByteBuffer> full = new ArrayList<>();
   private int fullBytes;
 
   /** The current chunk, if it is on the heap. */
@@ -204,6 +204,11 @@ public final class WireBuffer {
       all.add(lent.duplicate().flip());
     }
     return all;
+  }
+
+  /** Returns the array that begins with all the bytes, or null if they are in several chunks. */
+  public byte @Nullable [] onlyChunk() {
+    return fullBytes == 0 && lent == null ? chunk : null;
   }
 
   /** Returns a copy of all bytes in one array. */

@@ -6,10 +6,7 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.net.impl.ConnectionBase;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds the Netty channel below a connection of Vert.x, which has no public method for it. If a
- * later version hides the channel, connections still work, without what is added to their channels.
- */
+/** Finds the Netty channel below a connection of Vert.x, which has no public method for it. */
 public final class NettyChannel {
 
   private NettyChannel() {}

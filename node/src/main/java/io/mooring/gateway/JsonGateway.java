@@ -78,7 +78,7 @@ public final class JsonGateway implements Handler<HttpServerRequest> {
     boolean webSocket = "websocket".equalsIgnoreCase(request.getHeader(HttpHeaders.UPGRADE));
     String timeout = request.getHeader("Grpc-Timeout");
     int maxTextBytes = JsonTransport.maxTextBytes(calls);
-    CallMetadata metadata = CallMetadata.of(key -> metadata(request, key, webSocket));
+    CallMetadata metadata = CallMetadata.of(key -> metadata(request, key.toString(), webSocket));
     if (!webSocket && !request.method().equals(HttpMethod.POST)) {
       refuse(request, 501, new TransportError(Code.UNIMPLEMENTED, "Method Not Allowed"));
     } else if (!calls.serves(route.method())) {

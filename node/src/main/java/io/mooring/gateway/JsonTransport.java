@@ -142,7 +142,7 @@ final class JsonTransport implements CallTransport {
       refused = true;
       call.refuseSize(message.length);
     } else {
-      call.receive(Buffer.buffer(message));
+      call.receive(message);
     }
   }
 

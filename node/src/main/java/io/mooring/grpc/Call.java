@@ -10,7 +10,6 @@ import io.mooring.eventloop.Loop;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.CallContext;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -80,27 +79,24 @@ public abstract class Call<Q extends MessageLite> {
     }
     calls.opened(this);
     if (context.deadlineNs() != CallContext.NO_DEADLINE) {
-      Loop loop = calls.loop();
       deadlineTimer =
-          loop.timer(
-              Math.max(0, context.deadlineNs() - loop.nowNs()),
-              () -> finish(EtcdError.DEADLINE_EXCEEDED));
+          calls.deadlines().at(context.deadlineNs(), () -> finish(EtcdError.DEADLINE_EXCEEDED));
     }
   }
 
   /**
    * Takes a request message from the client.
    *
-   * @param bytes encoded protobuf, uncompressed
+   * @param bytes encoded protobuf, uncompressed; the call keeps the array
    */
-  public final void receive(Buffer bytes) {
+  public final void receive(byte[] bytes) {
     if (closed) {
       return;
     }
     Q decoded;
     try {
       stats.messageReceived();
-      calls.stats().bytesReceived(bytes.length());
+      calls.stats().bytesReceived(bytes.length);
       decoded = Codec.decode(route.parser(), bytes, decodeErrorPrefix());
     } catch (EtcdException refusal) {
       refuseMessage(refusal.error());

@@ -29,6 +29,7 @@ public final class CallDispatcher {
   private final GrpcStats stats;
   private final BooleanSupplier hasLeader;
   private final UnreadReplies unreadReplies;
+  private final Deadlines deadlines;
 
   /** Open calls that only their clients end, such as watches. */
   private final Set<Call<?>> endlessCalls = new HashSet<>();
@@ -50,6 +51,7 @@ public final class CallDispatcher {
     this.stats = stats;
     this.hasLeader = hasLeader;
     this.unreadReplies = new UnreadReplies(loop);
+    this.deadlines = new Deadlines(loop);
   }
 
   /** Whether an RPC is served. */
@@ -142,6 +144,10 @@ public final class CallDispatcher {
 
   UnreadReplies unreadReplies() {
     return unreadReplies;
+  }
+
+  Deadlines deadlines() {
+    return deadlines;
   }
 
   LearnerGuard learnerGuard() {

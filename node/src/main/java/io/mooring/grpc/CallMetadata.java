@@ -1,5 +1,6 @@
 package io.mooring.grpc;
 
+import io.netty.util.AsciiString;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +27,12 @@ public record CallMetadata(
   /** The {@link #timeoutNs} of a client that waits for any time. */
   public static final long NO_TIMEOUT = -1;
 
+  private static final CharSequence TOKEN = AsciiString.cached("token");
+  private static final CharSequence AUTHORIZATION = AsciiString.cached("authorization");
+  private static final CharSequence CLIENT_VERSION = AsciiString.cached("client-api-version");
+  private static final CharSequence HAS_LEADER = AsciiString.cached("hasleader");
+  private static final CharSequence TIMEOUT = AsciiString.cached("grpc-timeout");
+
   private static final String BEARER = "Bearer ";
   private static final int MAX_TIMEOUT_DIGITS = 8;
 
@@ -44,21 +51,21 @@ public record CallMetadata(
    *
    * @param values returns the value of a lower-case key, or null
    */
-  public static CallMetadata of(Function<String, @Nullable String> values) {
-    String token = values.apply("token");
+  public static CallMetadata of(Function<CharSequence, @Nullable String> values) {
+    String token = values.apply(TOKEN);
     if (token == null) {
-      token = values.apply("authorization");
+      token = values.apply(AUTHORIZATION);
     }
     if (token != null && token.startsWith(BEARER)) {
       token = token.substring(BEARER.length());
     }
-    String version = values.apply("client-api-version");
+    String version = values.apply(CLIENT_VERSION);
     return new CallMetadata(
         token,
-        "true".equals(values.apply("hasleader")),
+        "true".equals(values.apply(HAS_LEADER)),
         version,
         version == null || isUtf8(version),
-        timeoutNs(values.apply("grpc-timeout")));
+        timeoutNs(values.apply(TIMEOUT)));
   }
 
   /** Parses a {@code grpc-timeout} such as {@code 5S} or {@code 100m} into nanoseconds. */
@@ -86,7 +93,7 @@ public record CallMetadata(
     };
   }
 
-  /** Vert.x delivers header values with one char for each byte. */
+  /** The value of a header has one char for each byte. */
   private static boolean isUtf8(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) > 0x7f) {

@@ -5,12 +5,13 @@ import io.mooring.error.TransportError;
 import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.grpc.GrpcRoutes.Route;
+import io.mooring.http2.HeaderBlock;
+import io.mooring.http2.ServerStream;
 import io.mooring.service.Credentials;
-import io.mooring.tls.CertificateUser;
-import io.vertx.core.Handler;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.grpc.common.GrpcHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +20,13 @@ import org.jspecify.annotations.Nullable;
  * UnaryCall} or a {@link StreamCall}, which decodes the messages and calls the service method from
  * {@link GrpcRoutes}.
  */
-public final class GrpcHandler implements Handler<HttpServerRequest> {
+public final class GrpcHandler {
 
-  private static final String CONTENT_TYPE = "application/grpc";
+  private static final String IDENTITY = "identity";
+  private static final String GZIP = "gzip";
+  private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
+  private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
+  private static final HeaderBlock UNSUPPORTED_TYPE = HeaderBlock.of(":status", "415");
 
   private final CallDispatcher calls;
   private final RequestBudget requests;
@@ -50,55 +55,51 @@ public final class GrpcHandler implements Handler<HttpServerRequest> {
   }
 
   /** Whether the content type of a request is gRPC. */
-  public static boolean isGrpc(HttpServerRequest request) {
-    String type = request.getHeader(HttpHeaders.CONTENT_TYPE);
-    return type != null && type.startsWith(CONTENT_TYPE);
+  public static boolean isGrpc(Http2Headers headers) {
+    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    return type != null && type.toString().startsWith(GrpcTransport.CONTENT_TYPE);
   }
 
-  @Override
-  public void handle(HttpServerRequest request) {
-    String path = request.uri();
+  /**
+   * Serves a request that {@link #isGrpc}.
+   *
+   * @param certificateUser the user that the client's certificate stands for, or null
+   */
+  public void handle(ServerStream stream, Http2Headers headers, @Nullable String certificateUser) {
+    String path = headers.path().toString();
     Route<?> route = routes.byPath().get(path);
     if (route == null) {
-      refuse(request, unimplemented(path));
+      GrpcTransport.refuse(stream, unimplemented(path));
       return;
     }
-    String encoding = request.getHeader(GrpcHeaderNames.GRPC_ENCODING);
-    if (encoding != null
-        && !encoding.equals(GrpcTransport.IDENTITY)
-        && !encoding.equals(GrpcTransport.GZIP)) {
-      refuse(
-          request,
+    String encoding = headers.get(ENCODING, IDENTITY).toString();
+    if (!encoding.equals(IDENTITY) && !encoding.equals(GZIP)) {
+      GrpcTransport.refuse(
+          stream,
           new TransportError(
               Code.UNIMPLEMENTED,
               "grpc: Decompressor is not installed for grpc-encoding \"" + encoding + "\""));
       return;
     }
-    if (!isPlainGrpc(request)) {
-      request.response().setStatusCode(415).end(); // such as gRPC-Web
+    if (!isPlainGrpc(headers.get(HttpHeaderNames.CONTENT_TYPE))) {
+      stream.writeHeaders(UNSUPPORTED_TYPE, true); // such as gRPC-Web
       return;
     }
-    GrpcTransport transport = new GrpcTransport(request, requests, calls.loop());
-    CallMetadata metadata = CallMetadata.of(request.headers()::get);
-    Credentials credentials = Credentials.of(metadata.token(), certificateUser(request));
-    Call<?> call = calls.create(route.method(), metadata, credentials, transport);
+    GrpcTransport transport =
+        new GrpcTransport(stream, encoding.equals(GZIP), requests, calls.loop());
+    CallMetadata metadata = CallMetadata.of(name -> Objects.toString(headers.get(name), null));
+    // A gateway in front of this member has a certificate that says nothing about its clients.
+    String user =
+        certificateUser == null || headers.contains(FROM_GATEWAY) ? null : certificateUser;
+    Call<?> call =
+        calls.create(route.method(), metadata, Credentials.of(metadata.token(), user), transport);
     transport.deliverTo(call);
     call.start();
   }
 
-  private static boolean isPlainGrpc(HttpServerRequest request) {
-    String type = request.getHeader(HttpHeaders.CONTENT_TYPE);
-    return type.length() == CONTENT_TYPE.length()
-        || "+;".indexOf(type.charAt(CONTENT_TYPE.length())) >= 0;
-  }
-
-  /**
-   * Returns the user that the client's certificate stands for, or null. A gateway in front of this
-   * member has a certificate of its own, which says nothing about its clients.
-   */
-  private static @Nullable String certificateUser(HttpServerRequest request) {
-    String user = CertificateUser.of(request.connection());
-    return user == null || request.headers().contains("grpcgateway-accept") ? null : user;
+  private static boolean isPlainGrpc(CharSequence type) {
+    int end = GrpcTransport.CONTENT_TYPE.length();
+    return type.length() == end || "+;".indexOf(type.charAt(end)) >= 0;
   }
 
   /** Returns grpc-go's error for an unknown path, or ours for an RPC that is not available yet. */
@@ -117,10 +118,6 @@ public final class GrpcHandler implements Handler<HttpServerRequest> {
             ? "unknown method " + path.substring(slash + 1) + " for service " + service
             : "unknown service " + service;
     return new TransportError(Code.UNIMPLEMENTED, text);
-  }
-
-  private static void refuse(HttpServerRequest request, WireError error) {
-    GrpcTransport.refuse(request.response(), StatusMapper.of(error));
   }
 
   /**

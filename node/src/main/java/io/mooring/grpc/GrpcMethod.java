@@ -6,8 +6,14 @@ package io.mooring.grpc;
  * @param service the full service name, such as {@code etcdserverpb.KV}
  * @param name the method name, such as {@code Put}
  * @param kind whether each side sends one message or a stream
+ * @param path the path of its requests, such as {@code /etcdserverpb.KV/Put}
  */
-public record GrpcMethod(String service, String name, Kind kind) {
+public record GrpcMethod(String service, String name, Kind kind, String path) {
+
+  /** Creates a method with the path that gRPC gives it. */
+  public GrpcMethod(String service, String name, Kind kind) {
+    this(service, name, kind, "/" + service + "/" + name);
+  }
 
   /** The kinds of calls. */
   public enum Kind {
@@ -26,10 +32,5 @@ public record GrpcMethod(String service, String name, Kind kind) {
     public String label() {
       return label;
     }
-  }
-
-  /** The HTTP/2 path, such as {@code /etcdserverpb.KV/Put}. */
-  public String path() {
-    return "/" + service + "/" + name;
   }
 }

@@ -2,8 +2,8 @@ package io.mooring.grpc;
 
 import io.mooring.base.Check;
 import io.vertx.grpc.common.GrpcStatus;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -19,7 +19,7 @@ public final class GrpcStats {
   private static final int MAX_VERSION_LENGTH = 16;
   private static final String UNKNOWN_VERSION = "unknown";
 
-  private final Map<String, MethodStats> methods = new TreeMap<>();
+  private final Map<String, MethodStats> methods = new HashMap<>();
   private final Map<String, RequestsByClient> clients = new ConcurrentHashMap<>();
   private final RequestsByClient unknownClient = new RequestsByClient();
   private final boolean timed;

@@ -1,6 +1,5 @@
 package io.mooring.grpc;
 
-import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import io.mooring.error.Code;
 import io.mooring.error.EtcdException;
@@ -8,215 +7,223 @@ import io.mooring.error.TransportError;
 import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.grpc.StatusMapper.Ending;
+import io.mooring.http2.HeaderBlock;
+import io.mooring.http2.ServerStream;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Error;
 import io.vertx.core.Future;
-import io.vertx.core.MultiMap;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
-import io.vertx.grpc.common.GrpcHeaderNames;
+import io.vertx.core.Promise;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries a {@link Call} directly over HTTP/2. vertx-grpc would write headers, message and trailers
- * as three frames and flush each of them; here they leave together. Its objects for each call cost
- * a tenth of a linearizable read.
+ * Carries a {@link Call} over a stream of HTTP/2. A response is headers, messages, and trailers
+ * with the status. Each message has gRPC's prefix:
+ *
+ * <pre>
+ * | 0 not compressed | length, 4 | message |
+ * </pre>
  */
-final class GrpcTransport implements CallTransport {
+final class GrpcTransport implements CallTransport, ServerStream.Listener, MessageReader.Receiver {
+  static final String CONTENT_TYPE = "application/grpc";
 
-  static final String IDENTITY = "identity";
-  static final String GZIP = "gzip";
-
-  private static final CharSequence CONTENT_TYPE_GRPC =
-      HttpHeaders.createOptimized("application/grpc");
-  private static final CharSequence GRPC_STATUS = HttpHeaders.createOptimized("grpc-status");
-  private static final CharSequence STATUS_OK = HttpHeaders.createOptimized("0");
-
+  private static final List<String> RESPONSE_FIELDS =
+      List.of(":status", "200", "content-type", CONTENT_TYPE);
+  private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
+  private static final HeaderBlock OK = status(List.of(), Ending.OK);
   private static final Runnable NOTHING = () -> {};
 
   private static final WireError COMPRESSED_WITHOUT_ENCODING =
       new TransportError(
           Code.INTERNAL, "grpc: compressed flag set with identity or empty encoding");
 
-  /** HTTP/2's error code for a peer that causes too much load. */
-  private static final long ENHANCE_YOUR_CALM = 11;
+  private final ServerStream stream;
+  private final boolean gzip;
+  private final int maxMessageBytes;
+  private final MessageReader messages;
+  private Runnable onDrain = NOTHING;
 
-  private final HttpServerRequest http;
-  private final RequestBudget requests;
-  private final Loop loop;
-  private @Nullable MessageReader messages;
-
-  /** Whether a message was written, and the headers before it. */
-  private boolean begun;
+  @SuppressWarnings("NullAway.Init") // set by deliverTo
+  private Call<?> call;
 
   /**
    * Creates the transport of a request.
    *
+   * @param gzip whether the request messages may be compressed
    * @param requests limits the request messages
    */
-  GrpcTransport(HttpServerRequest http, RequestBudget requests, Loop loop) {
-    this.http = http;
-    this.requests = requests;
-    this.loop = loop;
+  GrpcTransport(ServerStream stream, boolean gzip, RequestBudget requests, Loop loop) {
+    this.stream = stream;
+    this.gzip = gzip;
+    this.maxMessageBytes = requests.maxMessageBytes();
+    this.messages = new MessageReader(stream, requests, loop, this);
   }
+
+  // From the client to the call
 
   /** Reports from now on to the call what the client does. */
-  void deliverTo(Call<?> call) {
-    http.exceptionHandler(cause -> call.clientLeft());
-    http.response().exceptionHandler(cause -> call.clientLeft());
-    MessageReader reader = new MessageReader(http, requests, loop, new Receiver(call));
-    messages = reader;
-    reader.start();
+  void deliverTo(Call<?> receiver) {
+    call = receiver;
+    stream.listen(this);
   }
 
   @Override
-  public Future<Void> write(WireBuffer message) {
-    begin();
-    return write(message, NOTHING, http.response()::write);
+  public void onData(ByteBuf data, boolean last) {
+    messages.read(data, last);
   }
 
   @Override
-  public Future<Void> finish(WireBuffer message, Runnable progress) {
-    begin();
-    http.response().putTrailer(GRPC_STATUS, STATUS_OK);
-    return write(message, progress, http.response()::end);
-  }
-
-  private void begin() {
-    if (!begun) {
-      begun = true;
-      http.response().putHeader(HttpHeaders.CONTENT_TYPE, CONTENT_TYPE_GRPC);
-    }
-  }
-
-  /**
-   * Writes a message, a large one in several parts.
-   *
-   * @param last writes the last part
-   */
-  private Future<Void> write(
-      WireBuffer message, Runnable progress, Function<Buffer, Future<Void>> last) {
-    if (message.size() <= WireBuffer.CHUNK_BYTES) {
-      return last.apply(Codec.encodeFrame(message));
-    }
-    List<Buffer> parts = Codec.encodeParts(message);
-    int end = parts.size() - 1;
-    for (Buffer part : parts.subList(0, end)) {
-      http.response().write(part).onSuccess(taken -> progress.run());
-    }
-    return last.apply(parts.get(end));
+  public void onReset() {
+    call.clientLeft();
   }
 
   @Override
-  public Future<Void> end(@Nullable WireError error) {
-    Ending ending = error == null ? Ending.OK : StatusMapper.of(error);
-    if (!begun) {
-      return refuse(http.response(), ending);
-    }
-    putStatus(http.response().trailers(), ending);
-    return http.response().end();
-  }
-
-  /** Ends a call that has sent nothing: its headers are its trailers, too. */
-  static Future<Void> refuse(HttpServerResponse response, Ending ending) {
-    response.putHeader(HttpHeaders.CONTENT_TYPE, CONTENT_TYPE_GRPC);
-    putStatus(response.headers(), ending);
-    return response.end();
-  }
-
-  private static void putStatus(MultiMap headers, Ending ending) {
-    headers.set(GRPC_STATUS, ending.status().toString());
-    if (!ending.message().isEmpty()) {
-      headers.set(GrpcHeaderNames.GRPC_MESSAGE, ending.message());
+  public void onMessage(byte[] message, boolean compressed) {
+    if (call.route().unary() != null) {
+      messages.stop(); // a second message would be ignored
+      deliver(message, compressed);
+    } else {
+      deliver(message, compressed);
+      messages.endShare();
     }
   }
 
-  private MessageReader messages() {
-    return Check.present(messages, "a call without its transport");
-  }
-
-  /** Passes on what the {@link MessageReader} has read. */
-  private final class Receiver implements MessageReader.Receiver {
-
-    private final Call<?> call;
-
-    Receiver(Call<?> call) {
-      this.call = call;
+  private void deliver(byte[] message, boolean compressed) {
+    if (compressed && !gzip) {
+      call.refuseMessage(COMPRESSED_WITHOUT_ENCODING);
+      return;
     }
-
-    @Override
-    public void onMessage(Buffer message, boolean compressed) {
-      if (call.route().unary() != null) {
-        messages().stop(); // a second message would be ignored
-        deliver(message, compressed);
-      } else {
-        deliver(message, compressed);
-        messages().endShare();
-      }
-    }
-
-    private void deliver(Buffer message, boolean compressed) {
-      try {
-        call.receive(compressed ? unpack(message) : message);
-      } catch (EtcdException refusal) {
-        call.refuseMessage(refusal.error());
-      }
-    }
-
-    private Buffer unpack(Buffer message) {
-      if (!GZIP.equals(http.getHeader(GrpcHeaderNames.GRPC_ENCODING))) {
-        throw COMPRESSED_WITHOUT_ENCODING.exception();
-      }
-      return Codec.gunzip(message, requests.maxMessageBytes());
-    }
-
-    @Override
-    public void onOversized(long bytes) {
-      call.refuseSize(bytes);
-    }
-
-    @Override
-    public void onFault(WireError fault) {
-      call.refuseMessage(fault);
-    }
-
-    @Override
-    public void onEnd() {
-      call.requestsEnded();
+    try {
+      call.receive(compressed ? Codec.gunzip(message, maxMessageBytes) : message);
+    } catch (EtcdException refusal) {
+      call.refuseMessage(refusal.error());
     }
   }
 
   @Override
-  public void reset() {
-    http.response().reset(ENHANCE_YOUR_CALM).onFailure(cause -> http.connection().close());
+  public void onOversized(long bytes) {
+    call.refuseSize(bytes);
   }
 
   @Override
-  public void closed() {
-    if (messages != null) {
-      messages.close();
-    }
+  public void onFault(WireError fault) {
+    call.refuseMessage(fault);
   }
 
   @Override
-  public boolean full() {
-    return http.response().writeQueueFull();
-  }
-
-  @Override
-  public void onDrain(Runnable action) {
-    http.response().drainHandler(drained -> action.run());
+  public void onEnd() {
+    call.requestsEnded();
   }
 
   @Override
   public void pauseRequests() {
-    messages().pause();
+    messages.pause();
   }
 
   @Override
   public void resumeRequests() {
-    messages().resume();
+    messages.resume();
+  }
+
+  @Override
+  public void closed() {
+    messages.close();
+  }
+
+  // From the call to the client
+
+  @Override
+  public Future<Void> write(WireBuffer message) {
+    return send(message, NOTHING);
+  }
+
+  @Override
+  public Future<Void> finish(WireBuffer message, Runnable progress) {
+    Future<Void> written = send(message, progress);
+    stream.writeHeaders(OK, true);
+    return written;
+  }
+
+  private Future<Void> send(WireBuffer message, Runnable progress) {
+    if (!stream.answered()) {
+      stream.writeHeaders(HEADERS, false);
+    }
+    int size = message.size();
+    byte[] bytes = message.onlyChunk();
+    ByteBuf frame = bytes == null ? null : stream.tryWriteData(Codec.FRAME_HEADER_BYTES + size);
+    if (frame != null) {
+      frame.writeByte(0).writeInt(size).writeBytes(bytes, 0, size);
+      return Future.succeededFuture();
+    }
+    List<ByteBuffer> chunks = message.chunks();
+    chunks.add(0, ByteBuffer.allocate(Codec.FRAME_HEADER_BYTES).putInt(1, size));
+    Promise<Void> written = Promise.promise();
+    stream.writeData(chunks, false, new Delivery(written, progress));
+    return written.future();
+  }
+
+  private record Delivery(Promise<Void> promise, Runnable onProgress)
+      implements ServerStream.Delivery {
+    @Override
+    public void progress() {
+      onProgress.run();
+    }
+
+    @Override
+    public void done(boolean written) {
+      if (written) {
+        promise.complete();
+      } else {
+        promise.fail("the client has left");
+      }
+    }
+  }
+
+  @Override
+  public Future<Void> end(@Nullable WireError error) {
+    if (!stream.answered()) {
+      refuse(stream, error);
+    } else {
+      stream.writeHeaders(error == null ? OK : status(List.of(), StatusMapper.of(error)), true);
+    }
+    return Future.succeededFuture();
+  }
+
+  /** Ends a call that has sent nothing: its headers are its trailers, too. */
+  static void refuse(ServerStream stream, @Nullable WireError error) {
+    stream.writeHeaders(
+        status(RESPONSE_FIELDS, error == null ? Ending.OK : StatusMapper.of(error)), true);
+  }
+
+  private static HeaderBlock status(List<String> before, Ending ending) {
+    List<String> fields = new ArrayList<>(before);
+    Collections.addAll(fields, "grpc-status", ending.status().toString());
+    if (!ending.message().isEmpty()) {
+      Collections.addAll(fields, "grpc-message", ending.message());
+    }
+    return HeaderBlock.of(fields.toArray(String[]::new));
+  }
+
+  @Override
+  public void reset() {
+    stream.reset(Http2Error.ENHANCE_YOUR_CALM.code());
+  }
+
+  @Override
+  public boolean full() {
+    return stream.full();
+  }
+
+  @Override
+  public void onDrain(Runnable action) {
+    onDrain = action;
+  }
+
+  @Override
+  public void onDrain() {
+    onDrain.run();
   }
 }

@@ -2,12 +2,10 @@ package io.mooring.http;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
-import io.mooring.eventloop.NettyChannel;
+import io.mooring.http2.ServerConnection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.vertx.core.http.HttpConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -32,7 +30,7 @@ import org.slf4j.event.Level;
  *
  * <pre>
  *   accepted       {@link #admit} counts it, or closes it when there are too many
- *   first request  must come within 10 s; then {@link #guard} adds one of these
+ *   first request  must come within 10 s; then one of these follows
  *   HTTP/2         {@link Http2Guard} against floods of frames, {@link Keepalive} against clients
  *                  that have vanished
  *   HTTP/1.1       {@link IdleHttpTimeout}
@@ -50,11 +48,9 @@ public final class ClientConnections {
   private static final int STREAM_BYTES = 6 << 10;
 
   private static final String FIRST_REQUEST = "first-request";
-  private static final String TIMEOUT = "timeout";
-  private static final String SHARED = "shared";
 
   /** The name that Vert.x gives to its own handler, the last one in the pipeline. */
-  private static final String VERTX_HANDLER = "handler";
+  static final String VERTX_HANDLER = "handler";
 
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
@@ -218,31 +214,22 @@ public final class ClientConnections {
     return address instanceof InetSocketAddress internet ? internet.getPort() : 0;
   }
 
-  /**
-   * Adds the handlers that protect the member from this connection. Called on its loop when it has
-   * sent its first request or HTTP/2 settings. Without access to the internals of Vert.x the
-   * connection works unprotected.
-   */
-  void guard(HttpConnection connection) {
-    Channel channel = NettyChannel.of(connection);
-    if (channel == null) {
-      return;
-    }
+  /** Adds the handlers that protect the member from an HTTP/1.1 connection. Called on its loop. */
+  void guardHttp1(Channel channel) {
+    addTimer(channel, new IdleHttpTimeout(this), channel.pipeline().context(VERTX_HANDLER));
+  }
+
+  /** The same for a connection that {@code http2} has taken over, with an {@link Http2Guard}. */
+  void guardHttp2(Channel channel, ServerConnection http2) {
+    addTimer(channel, new Keepalive(http2, this), channel.pipeline().context(http2));
+  }
+
+  private static void addTimer(Channel channel, ConnectionTimer timer, ChannelHandlerContext next) {
     ChannelPipeline pipeline = channel.pipeline();
     if (pipeline.get(FIRST_REQUEST) != null) {
       pipeline.remove(FIRST_REQUEST);
     }
-    if (pipeline.get(TIMEOUT) != null || pipeline.get(VERTX_HANDLER) == null) {
-      return;
-    }
-    Http2ConnectionHandler http2 = pipeline.get(Http2ConnectionHandler.class);
-    if (http2 == null) {
-      pipeline.addBefore(VERTX_HANDLER, TIMEOUT, new IdleHttpTimeout(this));
-    } else {
-      Http2Guard.install(http2, this);
-      pipeline.addBefore(VERTX_HANDLER, SHARED, new SharedConnection(http2));
-      pipeline.addBefore(VERTX_HANDLER, TIMEOUT, new Keepalive(http2, this));
-    }
+    pipeline.addBefore(next.name(), null, timer);
   }
 
   Settings settings() {

@@ -1,8 +1,8 @@
 package io.mooring.http;
 
 import io.mooring.http.ClientConnections.Reason;
+import io.mooring.http2.ServerConnection;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -19,7 +19,7 @@ final class Keepalive extends ConnectionTimer {
   /** gRPC raises shorter intervals to this one. */
   private static final long MIN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-  private final Http2ConnectionHandler http2;
+  private final ServerConnection http2;
   private final ClientConnections connections;
   private final long intervalNs;
   private final long timeoutNs;
@@ -28,7 +28,7 @@ final class Keepalive extends ConnectionTimer {
   /** Whether a ping was sent, and nothing has come since. */
   private boolean pinged;
 
-  Keepalive(Http2ConnectionHandler http2, ClientConnections connections) {
+  Keepalive(ServerConnection http2, ClientConnections connections) {
     this.http2 = http2;
     this.connections = connections;
     this.intervalNs = Math.max(MIN_INTERVAL_NS, connections.settings().pingIntervalNs());
@@ -56,9 +56,7 @@ final class Keepalive extends ConnectionTimer {
       return;
     }
     pinged = true;
-    ChannelHandlerContext sender = context.pipeline().context(http2);
-    http2.encoder().writePing(sender, false, lastReadNs, sender.newPromise());
-    context.flush();
+    http2.ping();
     schedule(context, timeoutNs);
   }
 

@@ -86,7 +86,7 @@ public final class TlsOnPlaintextDetector {
     }
   }
 
-  /** Checks the first byte of a connection and then removes itself from the pipeline. */
+  /** Checks the first byte of a connection and then gives way to a {@link PrefaceSplitter}. */
   private final class FirstByteHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelActive(ChannelHandlerContext context) {
@@ -106,6 +106,10 @@ public final class TlsOnPlaintextDetector {
         report(context.channel().remoteAddress());
         context.close();
       } else {
+        ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
+        context
+            .pipeline()
+            .addAfter((tls == null ? context : tls).name(), null, new PrefaceSplitter());
         context.fireChannelRead(message);
         context.pipeline().remove(this);
       }

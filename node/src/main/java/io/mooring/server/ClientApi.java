@@ -166,8 +166,7 @@ final class ClientApi {
     if (http.gateway()) {
       pages = new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled(), pages);
     }
-    return new ClientHandlers(
-        grpc, new BrowserGuard(http.origins(), http.hosts(), pages), grpc::drain);
+    return new ClientHandlers(grpc, new BrowserGuard(http.origins(), http.hosts(), pages));
   }
 
   /** Builds the handler of the metrics URLs. Like etcd's, these have fewer pages. */

@@ -3,7 +3,7 @@ package io.mooring.server;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.http.ResetCodes;
+import io.mooring.peer.ResetCodes;
 import io.mooring.tls.Tls;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;

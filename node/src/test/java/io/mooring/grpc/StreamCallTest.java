@@ -10,14 +10,15 @@ import io.mooring.read.ReplyBuffer;
 import io.mooring.service.CallContext;
 import io.mooring.service.Credentials;
 import io.mooring.sim.SimScheduler;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Vert.x throws on a write if the client has left and the call has not been notified yet. */
+/**
+ * The gateway's transport throws on a write if the client has left and the call has not been
+ * notified yet.
+ */
 class StreamCallTest {
 
   private static final String WATCH = "/etcdserverpb.Watch/Watch";
@@ -58,14 +59,12 @@ class StreamCallTest {
     CallDispatcher calls = new CallDispatcher(loop, 1_000, routes, new GrpcStats(), () -> true);
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {
+          if (method.getName().equals("closed")) {
+            return null;
+          }
           throw new IllegalStateException("Response has already been written");
         };
-    HttpServerResponse response = fake(HttpServerResponse.class, clientHasLeft);
-    HttpServerRequest http =
-        fake(
-            HttpServerRequest.class,
-            (proxy, method, arguments) -> method.getName().equals("response") ? response : proxy);
-    GrpcTransport transport = new GrpcTransport(http, new RequestBudget(1_000, 1_000, 1), loop);
+    CallTransport transport = fake(CallTransport.class, clientHasLeft);
     StreamCall<WatchRequest> stream =
         new StreamCall<>(
             calls,

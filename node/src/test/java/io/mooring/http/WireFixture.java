@@ -14,9 +14,11 @@ import io.mooring.grpc.GrpcRoutes;
 import io.mooring.grpc.GrpcStats;
 import io.mooring.grpc.LearnerGuard;
 import io.mooring.grpc.RequestBudget;
+import io.mooring.tls.HandshakeLimit;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.transport.Transport;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +37,7 @@ public final class WireFixture implements AutoCloseable {
 
   public static final int MAX_MESSAGE_BYTES = 2 << 20;
 
-  private final Vertx vertx = Vertx.vertx();
+  private final Vertx vertx;
   private final GrpcStats stats = new GrpcStats();
   private final ClientConnections connections;
   private final ClientServer server;
@@ -67,6 +69,9 @@ public final class WireFixture implements AutoCloseable {
       ClientConnections.Settings settings)
       throws Exception {
     connections = new ClientConnections(settings);
+    TlsOnPlaintextDetector detector =
+        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors());
+    vertx = Vertx.builder().withTransport(detector.over(Transport.NIO)).build();
     server =
         ClientServer.start(
                 vertx,
@@ -80,8 +85,7 @@ public final class WireFixture implements AutoCloseable {
                       new GrpcHandler(loop, requests, routes, stats, () -> hasLeader);
                   return new ClientHandlers(
                       handler,
-                      new JsonGateway(handler.calls(), () -> false, httpOf.apply(vertx, loop)),
-                      handler::drain);
+                      new JsonGateway(handler.calls(), () -> false, httpOf.apply(vertx, loop)));
                 })
             .toCompletionStage()
             .toCompletableFuture()

@@ -44,6 +44,7 @@ final class ImportRules {
     M + "gateway..",
     M + "grpc..",
     M + "http..",
+    M + "http2..",
     M + "lease..",
     M + "local..",
     M + "log..",
@@ -71,6 +72,7 @@ final class ImportRules {
     M + "gateway..",
     M + "grpc..",
     M + "http..",
+    M + "http2..",
     M + "lease..",
     M + "local..",
     M + "log..",
@@ -91,7 +93,7 @@ final class ImportRules {
 
   /** The packages that serve clients. */
   private static final String[] CLIENT_SIDE = {
-    M + "gateway..", M + "grpc..", M + "http..", M + "service.."
+    M + "gateway..", M + "grpc..", M + "http..", M + "http2..", M + "service.."
   };
 
   /** Formats whose readers create objects of any class, or read other files. */
@@ -183,6 +185,15 @@ final class ImportRules {
           Row.never(M + "backup..", join(CLIENT_SIDE, M + "raft..", M + "apply..")),
           Row.never(M + "grpc..", M + "gateway..", M + "raft..", M + "machine..", ENGINE),
           Row.never(M + "gateway..", M + "http..", M + "raft..", M + "machine..", ENGINE),
+          Row.only(
+              M + "http2..",
+              "java..",
+              "io.netty..",
+              "it.unimi..",
+              "org.slf4j..",
+              "org.jspecify..",
+              M + "base..",
+              M + "http2.."),
           Row.never(M + "http..", M + "raft..", M + "machine..", ENGINE),
           Row.never(M + "peer..", join(CLIENT_SIDE, M + "machine..", M + "apply..", ENGINE)),
           Row.never(

@@ -1,4 +1,4 @@
-package io.mooring.http;
+package io.mooring.peer;
 
 import io.mooring.eventloop.NettyChannel;
 import io.netty.channel.ChannelHandlerContext;
