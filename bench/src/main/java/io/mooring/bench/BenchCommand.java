@@ -3,8 +3,8 @@ package io.mooring.bench;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Ceiling;
-import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
+import io.mooring.bench.report.Growth;
 import io.mooring.bench.report.HtmlReport;
 import io.mooring.bench.report.JsonReport;
 import io.mooring.bench.report.MarkdownReport;
@@ -25,7 +25,10 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@code mooring bench} from the command line to the finished page. */
@@ -33,7 +36,7 @@ public final class BenchCommand {
 
   private static final double CEILING_SECONDS = 3;
   private static final double START_SECONDS = 4;
-  private static final double LOADED_KEYS_PER_SECOND = 20_000;
+  private static final double LOADED_KEYS_PER_SECOND = 40_000;
 
   /**
    * What the program tells about itself.
@@ -50,15 +53,14 @@ public final class BenchCommand {
   private final PrintStream out;
   private final Progress progress;
   private final Interruption interruption;
-  private final KeySpace space;
   private final Path dataDirectory;
+  private final Map<String, Report.TargetFacts> targets = new LinkedHashMap<>();
 
   private BenchCommand(BenchOptions options, String commandLine, Program program, PrintStream out) {
     this.options = options;
     this.commandLine = commandLine;
     this.program = program;
     this.out = out;
-    this.space = KeySpace.of(options.keys(), options.valueBytes());
     this.dataDirectory = dataDirectory(options);
     this.progress = new Progress(out, expectedSeconds());
     this.interruption = Interruption.watch(out, progress);
@@ -110,43 +112,56 @@ public final class BenchCommand {
   }
 
   private double expectedSeconds() {
-    double each = START_SECONDS + options.keys() / LOADED_KEYS_PER_SECOND;
+    return CEILING_SECONDS
+        + targetCount() * options.steps().stream().mapToDouble(BenchCommand::secondsOfTarget).sum();
+  }
+
+  private static double secondsOfTarget(BenchOptions options) {
+    double loaded = (double) options.keys() * options.versions() + options.leases();
+    double each = START_SECONDS + loaded / LOADED_KEYS_PER_SECOND;
     for (String workload : options.workloads()) {
       each +=
           switch (workload) {
             case "size" -> SizeBench.SETTLE_MS / 1_000.0;
             case "restart" -> options.rounds() * (options.seconds() + START_SECONDS);
             case "registry" -> options.rounds() * RegistryBench.DAY_SECONDS;
+            case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
+            case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
             default -> options.warmUpSeconds() + 2.0 * options.rounds() * options.seconds();
           };
     }
-    return CEILING_SECONDS + targetCount() * each;
+    return each;
   }
 
+  /** One set of servers with its loads. A growth curve has several. */
+  private record Step(BenchOptions options, List<Workload> workloads) {}
+
   private void run() throws IOException {
-    List<Subject> subjects = new ArrayList<>();
     Report report;
     try (Connector connector = new Connector(options.threads(), options.credentials())) {
       Disk disk = Disk.under(dataDirectory);
-      List<Workload> workloads = new ArrayList<>();
-      for (String name : options.workloads()) {
-        workloads.add(Workload.named(name, options, space, connector, disk, progress));
+      List<Step> steps = new ArrayList<>();
+      for (BenchOptions step : options.steps()) {
+        steps.add(
+            new Step(
+                step,
+                step.workloads().stream()
+                    .map(name -> Workload.named(name, step, connector, disk, progress))
+                    .toList()));
       }
       out.printf(
           "Measures %s under %s in about %s. Ctrl-C ends it and leaves nothing behind.%n",
           count(targetCount(), "target"),
-          count(workloads.size(), "load"),
+          count(options.workloads().size(), "load"),
           duration(expectedSeconds()));
-      try {
-        report = measure(workloads, connector, subjects);
-      } finally {
-        subjects.forEach(Subject::close);
-      }
+      report = measure(steps, connector);
     }
     progress.end();
     Path page = page(report);
     interruption.write(() -> write(report, page));
-    report.sections().forEach(section -> print(report, section));
+    report.sections().forEach(this::print);
+    report.growth().forEach(this::print);
+    report.warnings().forEach(warning -> out.println("! " + warning));
     out.println("Report: " + page.toAbsolutePath().toUri());
   }
 
@@ -160,23 +175,17 @@ public final class BenchCommand {
         : Math.round(seconds / 60) + " minutes";
   }
 
-  private Report measure(List<Workload> workloads, Connector connector, List<Subject> subjects)
-      throws IOException {
+  private Report measure(List<Step> steps, Connector connector) throws IOException {
     progress.step("load generator alone");
+    BenchOptions first = steps.get(0).options();
     Ceiling ceiling =
-        Ceiling.measure(connector, space, options.clients(), options.threads(), CEILING_SECONDS);
-    List<Section> sections = new ArrayList<>();
-    for (Workload workload : workloads) {
-      if (subjects.isEmpty()) {
-        // A target warms up right behind its start, so that its first seconds are seen.
-        startAll(connector, subjects, workload);
-      } else {
-        for (Subject subject : subjects) {
-          workload.warmUp(subject);
-        }
-      }
-      sections.add(workload.measure(subjects));
+        Ceiling.measure(
+            connector, first.space(), first.clients(), first.threads(), CEILING_SECONDS);
+    List<List<Section>> results = new ArrayList<>();
+    for (Step step : steps) {
+      results.add(measureStep(step, connector));
     }
+    List<Growth> growth = growth(results);
     List<String> warnings = new ArrayList<>();
     if (isMemory(dataDirectory)) {
       warnings.add(
@@ -190,9 +199,44 @@ public final class BenchCommand {
         commandLine,
         Machine.describe(dataDirectory),
         ceiling.callsPerSecond(),
-        subjects.stream().map(this::facts).toList(),
-        sections,
+        List.copyOf(targets.values()),
+        growth.isEmpty() ? results.get(0) : List.of(),
+        growth,
         warnings);
+  }
+
+  private List<Section> measureStep(Step step, Connector connector) throws IOException {
+    List<Subject> subjects = new ArrayList<>();
+    List<Section> sections = new ArrayList<>();
+    try {
+      for (Workload workload : step.workloads()) {
+        if (subjects.isEmpty()) {
+          // A target warms up right behind its start, so that its first seconds are seen.
+          startAll(connector, subjects, step);
+        } else {
+          for (Subject subject : subjects) {
+            workload.warmUp(subject);
+          }
+        }
+        sections.add(workload.measure(subjects));
+      }
+    } finally {
+      subjects.forEach(Subject::close);
+    }
+    interruption.clear();
+    return sections;
+  }
+
+  /** Sorts the results of all steps by their workloads; empty if no option has several values. */
+  private List<Growth> growth(List<List<Section>> results) {
+    @Nullable String option = options.growing();
+    if (option == null) {
+      return List.of();
+    }
+    return IntStream.range(0, options.workloads().size())
+        .mapToObj(i -> results.stream().map(step -> step.get(i)).toList())
+        .map(sections -> new Growth(option, options.numbers(option), sections))
+        .toList();
   }
 
   private Report.TargetFacts facts(Subject subject) {
@@ -203,23 +247,24 @@ public final class BenchCommand {
         subject.target.command());
   }
 
-  private void startAll(Connector connector, List<Subject> subjects, Workload workload)
-      throws IOException {
+  private void startAll(Connector connector, List<Subject> subjects, Step step) throws IOException {
     for (String engine : options.engines()) {
       List<String> command = new ArrayList<>(program.command());
       command.addAll(List.of("--storage-engine", engine));
-      start(start(engine, command), connector, subjects, workload);
+      start(start(engine, command, step), connector, subjects, step);
     }
     @Nullable String etcd = options.against();
     if (etcd != null) {
-      start(start("etcd", List.of(etcd)), connector, subjects, workload);
+      // Mooring has no quota; etcd would refuse writes at 2 GiB.
+      List<String> command = List.of(etcd, "--quota-backend-bytes", Long.toString(1L << 36));
+      start(start("etcd", command, step), connector, subjects, step);
     }
     if (!options.endpoints().isEmpty()) {
-      start(running(connector), connector, subjects, workload);
+      start(running(connector, step), connector, subjects, step);
     }
   }
 
-  private Target start(String name, List<String> command) throws IOException {
+  private Target start(String name, List<String> command, Step step) throws IOException {
     long pid = ProcessHandle.current().pid();
     Path directory = dataDirectory.resolve("mooring-bench-%s-%d".formatted(name, pid));
     // What a killed benchmark with the same process id has left.
@@ -232,7 +277,7 @@ public final class BenchCommand {
         });
     progress.step(name + " starts");
     try {
-      servers.start(options.members());
+      servers.start(step.options().members());
     } catch (IOException e) {
       servers.close();
       throw e;
@@ -240,7 +285,7 @@ public final class BenchCommand {
     return servers;
   }
 
-  private Target running(Connector connector) {
+  private Target running(Connector connector, Step step) {
     RunningServer server = new RunningServer("server", options.endpoints());
     interruption.add(
         () -> {
@@ -249,7 +294,7 @@ public final class BenchCommand {
           Endpoint first = server.endpoints().get(0);
           try (Connector own = new Connector(1, options.credentials())) {
             own.logIn(first);
-            Load.clean(own, first, options.clients());
+            Load.clean(own, first, step.options().clients());
             return first + ": the keys of the benchmark deleted";
           } catch (IOException e) {
             return first + ": keys of the benchmark may be left: " + e.getMessage();
@@ -258,18 +303,19 @@ public final class BenchCommand {
     return server;
   }
 
-  private void start(Target target, Connector connector, List<Subject> subjects, Workload workload)
+  private void start(Target target, Connector connector, List<Subject> subjects, Step step)
       throws IOException {
     Subject subject;
     try {
-      subject = Subject.prepare(target, connector, space, options);
+      subject = Subject.prepare(target, connector, step.options().space(), step.options());
     } catch (IOException e) {
       target.close();
       throw e;
     }
     Subject.awaitRest(subjects);
     subjects.add(subject);
-    workload.warmUp(subject);
+    targets.putIfAbsent(target.name(), facts(subject));
+    step.workloads().get(0).warmUp(subject);
   }
 
   private Path page(Report report) {
@@ -301,7 +347,7 @@ public final class BenchCommand {
     }
   }
 
-  private void print(Report report, Section section) {
+  private void print(Section section) {
     Verdict verdict = Verdict.of(section);
     out.println();
     out.println(verdict.headline());
@@ -309,18 +355,27 @@ public final class BenchCommand {
       out.println(verdict.support());
     }
     out.println();
-    List<String> targets = report.targets().stream().map(Report.TargetFacts::name).toList();
-    out.printf("%-22s", "");
-    targets.forEach(target -> out.printf("%14s", target));
+    printTable(section.name(), section.metrics());
+    section.warnings().forEach(warning -> out.println("! " + warning));
+  }
+
+  private void print(Growth growth) {
+    out.printf("%n%s%n%n", growth.title());
+    growth.curves().forEach(this::printTable);
+    growth.warnings().forEach(warning -> out.println("! " + warning));
+  }
+
+  private void printTable(String title, List<Metric> metrics) {
+    out.printf("%-28.28s", title);
+    targets.keySet().forEach(target -> out.printf("%13s", target));
     out.println();
-    for (Metric metric : section.metrics()) {
-      out.printf("%-22s", metric.title());
-      targets.forEach(
-          target -> out.printf("%14s", metric.values(target).isEmpty() ? "" : metric.text(target)));
+    for (Metric metric : metrics) {
+      out.printf("  %-26s", metric.title());
+      for (String target : targets.keySet()) {
+        out.printf("%13s", metric.values(target).isEmpty() ? "" : metric.text(target));
+      }
       out.println();
     }
     out.println();
-    section.warnings().forEach(warning -> out.println("! " + warning));
-    report.warnings().forEach(warning -> out.println("! " + warning));
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.bench;
 
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.KeySpace;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,6 +34,9 @@ final class BenchOptions {
           "to",
           "keys",
           "value-size",
+          "versions",
+          "leases",
+          "behind",
           "clients",
           "rate",
           "rounds",
@@ -48,6 +52,18 @@ final class BenchOptions {
           "cacert",
           "cert",
           "key");
+
+  /** Options that may have several values, one of them at a time, for a growth curve. */
+  private static final List<String> GROWING =
+      List.of(
+          "keys",
+          "value-size",
+          "versions",
+          "leases",
+          "watchers",
+          "instances",
+          "clients",
+          "members");
 
   private final Map<String, String> values = new HashMap<>();
   private final List<String> workloads = new ArrayList<>();
@@ -92,8 +108,44 @@ final class BenchOptions {
       }
       options.values.put(name, value);
     }
-    options.check();
+    options.steps().forEach(BenchOptions::check);
     return options;
+  }
+
+  /** Returns the option that has several values, or null. */
+  @Nullable String growing() {
+    List<String> lists = GROWING.stream().filter(name -> value(name, "").contains(",")).toList();
+    if (lists.size() > 1) {
+      throw new IllegalArgumentException(
+          "only one option may have several values, not --" + String.join(" and --", lists));
+    }
+    return lists.isEmpty() ? null : lists.get(0);
+  }
+
+  /** Returns the options for each value of the {@link #growing} one; without it, just these. */
+  List<BenchOptions> steps() {
+    @Nullable String name = growing();
+    if (name == null) {
+      return List.of(this);
+    }
+    List<BenchOptions> steps = new ArrayList<>();
+    for (String text : value(name, "").split(",", -1)) {
+      if (text.matches("0[0-9]+")) {
+        throw new IllegalArgumentException(
+            "--%s: commas separate values; write 10000, not 10,000".formatted(name));
+      }
+      BenchOptions step = new BenchOptions(engines);
+      step.workloads.addAll(workloads);
+      step.values.putAll(values);
+      step.values.put(name, text);
+      steps.add(step);
+    }
+    return steps;
+  }
+
+  /** Returns the values of the {@link #growing} option. */
+  List<Integer> numbers(String name) {
+    return steps().stream().map(step -> Integer.valueOf(step.value(name, ""))).toList();
   }
 
   private void check() {
@@ -106,6 +158,14 @@ final class BenchOptions {
     if (has("endpoints") && has("members")) {
       throw new IllegalArgumentException(
           "--members starts servers; --endpoints names running ones");
+    }
+    if (has("endpoints")
+        && (has("leases") || workloads.contains("cold") || workloads.contains("failover"))) {
+      throw new IllegalArgumentException(
+          "cold, failover and --leases need servers that the benchmark starts, not --endpoints");
+    }
+    if (workloads.contains("failover") && members() < 3) {
+      throw new IllegalArgumentException("failover needs a cluster: --members 3");
     }
     if (has("user") && !value("user", "").contains(":")) {
       throw new IllegalArgumentException("--user is written NAME:PASSWORD");
@@ -133,8 +193,9 @@ final class BenchOptions {
     }
     // Reading every number here finds the wrong ones before anything is started.
     members();
-    keys();
-    valueBytes();
+    space();
+    versions();
+    behind();
     clients();
     rate();
     rounds();
@@ -239,6 +300,23 @@ final class BenchOptions {
 
   int valueBytes() {
     return number("value-size", 256, 10, 1_000_000);
+  }
+
+  int versions() {
+    return number("versions", 1, 1, 100_000);
+  }
+
+  int leases() {
+    return number("leases", clients(), 1, 100_000_000);
+  }
+
+  KeySpace space() {
+    return KeySpace.of(keys(), valueBytes(), leases());
+  }
+
+  /** Returns the revisions by which the watcher of {@code catch-up} is behind. */
+  int behind() {
+    return number("behind", 500_000, 1, 100_000_000);
   }
 
   int clients() {

@@ -59,6 +59,11 @@ final class Interruption implements AutoCloseable {
     awaitEnd();
   }
 
+  /** Forgets what was added, because it has been stopped. */
+  synchronized void clear() {
+    stops.clear();
+  }
+
   /** Writes the results. An interruption waits until they are complete, or prevents them. */
   synchronized void write(Writing files) throws IOException {
     files.run();

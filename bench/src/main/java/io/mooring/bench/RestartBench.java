@@ -1,11 +1,6 @@
 package io.mooring.bench;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.Load;
-import io.mooring.bench.load.Mix;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -14,20 +9,15 @@ import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** Ends all members of a target at once, starts them again, and waits until a put is answered. */
 final class RestartBench implements Workload {
 
-  private static final long GIVE_UP_SECONDS = 300;
-
   private final BenchOptions options;
-  private final Connector connector;
   private final Progress progress;
 
-  RestartBench(BenchOptions options, Connector connector, Progress progress) {
+  RestartBench(BenchOptions options, Progress progress) {
     this.options = options;
-    this.connector = connector;
     this.progress = progress;
   }
 
@@ -47,13 +37,11 @@ final class RestartBench implements Workload {
     for (int round = 0; round < options.rounds(); round++) {
       for (Subject subject : subjects) {
         Target target = subject.target;
-        if (target instanceof LocalServers servers) {
+        if (target instanceof LocalServers) {
           progress.step(
               "restart %d of %d, %s".formatted(round + 1, options.rounds(), target.name()));
-          subject
-              .load()
-              .run(Mix.parse("put", subject.space), 0, options.seconds(), Load.Progress.NONE);
-          killed.add(target.name(), restart(servers) / 1_000.0);
+          subject.put(options.seconds(), Load.Progress.NONE);
+          killed.add(target.name(), restart(subject) / 1_000.0);
           subject.awaitReturn();
         }
       }
@@ -70,7 +58,8 @@ final class RestartBench implements Workload {
         List.of());
   }
 
-  private long restart(LocalServers servers) throws IOException {
+  private static long restart(Subject subject) throws IOException {
+    LocalServers servers = subject.servers();
     int members = servers.endpoints().size();
     for (int i = 0; i < members; i++) {
       servers.kill(i);
@@ -79,22 +68,7 @@ final class RestartBench implements Workload {
     for (int i = 0; i < members; i++) {
       servers.startMember(i);
     }
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("bench-restart"))
-            .setValue(ByteString.copyFromUtf8("answered"))
-            .build();
-    while (true) {
-      try {
-        connector.call(
-            servers.endpoints().get(0), "/etcdserverpb.KV/Put", put, PutResponse.parser());
-        return System.nanoTime() - startNs;
-      } catch (IOException notYet) {
-        if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(GIVE_UP_SECONDS)) {
-          throw new IOException(servers.name() + " does not serve after its restart", notYet);
-        }
-        Subject.pause(2);
-      }
-    }
+    subject.awaitWrite(servers.endpoints().get(0));
+    return System.nanoTime() - startNs;
   }
 }

@@ -1,10 +1,14 @@
 package io.mooring.bench;
 
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Recorder;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.RunningServer;
@@ -12,6 +16,8 @@ import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class Subject implements AutoCloseable {
 
   private static final long READY_SECONDS = 60;
+  private static final long WRITE_SECONDS = 300;
+  private static final int REFUSED_PAUSE_MS = 10;
+  private static final int UNANSWERED_PAUSE_MS = 50;
   private static final int REST_STEP_MS = 200;
   private static final int MOST_REST_MS = 3_000;
 
@@ -55,8 +64,69 @@ final class Subject implements AutoCloseable {
     }
     String version = awaitReady(target, connector);
     Subject subject = new Subject(target, version, connector, space, options);
-    subject.load.prepare();
+    subject.fill();
     return subject;
+  }
+
+  /** Puts the keys with their history, and grants the leases. */
+  void fill() throws IOException {
+    load.prepare(options.versions());
+  }
+
+  /** Returns the processes of a target that the benchmark has started. */
+  LocalServers servers() {
+    return (LocalServers) target;
+  }
+
+  /** Returns the index of the member that leads. */
+  int leader() throws IOException {
+    return Recipients.leader(target.endpoints(), connector);
+  }
+
+  /** Puts random keys as fast as the target answers. */
+  Recorder put(int seconds, Load.Progress watcher) throws IOException {
+    return load.run(Mix.parse("put", space), 0, seconds, watcher);
+  }
+
+  /** Returns a warning for each reason for which requests of a phase have failed. */
+  List<String> failures(Recorder phase) {
+    return phase.failures().entrySet().stream()
+        .map(
+            one ->
+                "%s: %,d requests failed: %s"
+                    .formatted(target.name(), one.getValue(), one.getKey()))
+        .toList();
+  }
+
+  /**
+   * Waits until a member answers a put. New attempts do not wait for earlier ones, which a member
+   * may have passed to a dead leader.
+   */
+  void awaitWrite(Endpoint member) throws IOException {
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("bench-probe")).build();
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(WRITE_SECONDS);
+    CountDownLatch answered = new CountDownLatch(1);
+    try {
+      while (System.nanoTime() - deadlineNs < 0) {
+        CompletableFuture<?> attempt =
+            connector
+                .send(member, "/etcdserverpb.KV/Put", put)
+                .orTimeout(5, TimeUnit.SECONDS)
+                .thenRun(answered::countDown);
+        if (answered.await(REFUSED_PAUSE_MS, TimeUnit.MILLISECONDS)
+            || answered.await(attempt.isDone() ? 0 : UNANSWERED_PAUSE_MS, TimeUnit.MILLISECONDS)) {
+          return;
+        }
+      }
+    } catch (InterruptedException e) {
+      throw new IOException("interrupted", e);
+    }
+    throw new IOException(target.name() + " takes no writes after " + WRITE_SECONDS + " s");
+  }
+
+  /** Connects the clients anew, as if the cluster had only these members. */
+  void connectAmong(List<Endpoint> members) throws IOException {
+    reconnect(options.recipients().among(members, connector));
   }
 
   private Load connect() throws IOException {

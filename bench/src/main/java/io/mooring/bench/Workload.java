@@ -23,14 +23,14 @@ interface Workload {
    * @throws IllegalArgumentException names what is wrong
    */
   static Workload named(
-      String name,
-      BenchOptions options,
-      KeySpace space,
-      Connector connector,
-      Disk disk,
-      Progress progress) {
+      String name, BenchOptions options, Connector connector, Disk disk, Progress progress) {
+
+    KeySpace space = options.space();
     return switch (name) {
-      case "restart" -> new RestartBench(options, connector, progress);
+      case "restart" -> new RestartBench(options, progress);
+      case "cold" -> new ColdBench(options, progress);
+      case "failover" -> new FailoverBench(options, progress);
+      case "catch-up" -> new CatchUpBench(options, connector, progress);
       case "size" -> new SizeBench(options, progress);
       case "watch" -> new WatchBench(options, connector, disk, progress);
       case "registry" -> new RegistryBench(options, connector, progress);

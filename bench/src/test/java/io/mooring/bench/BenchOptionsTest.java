@@ -77,12 +77,13 @@ class BenchOptionsTest {
         "range-101  | a range of 101 keys needs at least as many: --keys 101",
       })
   void namesTheWrongPartOfALoad(String load, String message) {
-    assertThatThrownBy(() -> Mix.parse(load, KeySpace.of(100, 256))).hasMessageContaining(message);
+    assertThatThrownBy(() -> Mix.parse(load, KeySpace.of(100, 256, 8)))
+        .hasMessageContaining(message);
   }
 
   @Test
   void describesTheSharesOfALoad() {
-    Mix mix = Mix.parse("put=1,get=3", KeySpace.of(100, 256));
+    Mix mix = Mix.parse("put=1,get=3", KeySpace.of(100, 256, 8));
     assertThat(mix.describe()).isEqualTo("25 % put, 75 % get");
     assertThat(mix.writes()).isTrue();
   }

@@ -2,14 +2,21 @@ package io.mooring.server;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.base.Check;
+import io.mooring.bench.TrainingLoad;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.server.config.CommandLineParser;
 import io.mooring.server.config.NodeConfig;
 import io.mooring.server.config.Settings;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientRequest;
@@ -68,12 +75,15 @@ final class StartTraining {
       NodeConfig config =
           config(engines, "--storage-engine=" + engine, "--data-dir=" + directory.resolve(engine));
       Logging.install(config.logs());
-      try (Node node = start(config)) {
-        sendRequests(vertx, node.clientPorts().get(0));
+      // The second start finds data, and needs other classes.
+      for (int i = 0; i < 2; i++) {
+        try (Node node = start(config)) {
+          sendRequests(vertx, node.clientPorts().get(0));
+        }
       }
     }
     if (loadSeconds > 0) {
-      loadCluster(vertx, engines, directory, loadSeconds);
+      loadCluster(engines, directory, loadSeconds);
     }
     Futures.await(vertx.close(), "closing");
   }
@@ -94,8 +104,8 @@ final class StartTraining {
     return NodeConfig.read(Settings.resolve(parsed.flags(), Map.of()), engines.names());
   }
 
-  /** Starts three members, and loads one after the other, so that the leader is among them. */
-  private static void loadCluster(Vertx vertx, Engines engines, Path directory, int seconds) {
+  /** Starts three members, and puts all of them under load. */
+  private static void loadCluster(Engines engines, Path directory, int seconds) {
     List<String> peers = freeLocalUrls(MEMBERS);
     String cluster =
         IntStream.range(0, MEMBERS)
@@ -115,15 +125,33 @@ final class StartTraining {
             .map(config -> CompletableFuture.supplyAsync(() -> start(config), StartTraining::run))
             .toList();
     List<Node> nodes = starting.stream().map(CompletableFuture::join).toList();
-    for (Node node : nodes) {
-      long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds) / MEMBERS;
-      Futures.await(new TrainingLoad(vertx, node.clientPorts().get(0)).run(untilNs), "the load");
-    }
+    runClients(nodes, seconds);
     List<CompletableFuture<Void>> closing =
         nodes.stream()
             .map(node -> CompletableFuture.runAsync(node::close, StartTraining::run))
             .toList();
     closing.forEach(CompletableFuture::join);
+  }
+
+  private static void runClients(List<Node> nodes, int seconds) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1", // the members need the cores
+                "-XX:+UseSerialGC",
+                "-XX:-UsePerfData",
+                "-cp",
+                System.getProperty("java.class.path"),
+                TrainingLoad.class.getName(),
+                Integer.toString(seconds)));
+    nodes.forEach(node -> command.add("http://127.0.0.1:" + node.clientPorts().get(0)));
+    try {
+      int status = new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue();
+      Check.that(status == 0, "the clients of the training have failed", status);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start the clients of the training", e);
+    }
   }
 
   /** Runs a task on a thread of its own: members wait for each other when they start and stop. */
@@ -150,17 +178,28 @@ final class StartTraining {
 
   private static void sendRequests(Vertx vertx, int port) {
     ByteString key = ByteString.copyFromUtf8("key");
-    TrainingLoad grpc = new TrainingLoad(vertx, port);
-    Future<?> calls =
-        grpc.call("KV/Put", PutRequest.newBuilder().setKey(key).setValue(key).build())
-            .compose(put -> grpc.call("KV/Range", RangeRequest.newBuilder().setKey(key).build()))
-            .compose(range -> grpc.call("KV/Txn", TxnRequest.getDefaultInstance()))
-            .compose(
-                txn ->
-                    grpc.call(
-                        "Lease/LeaseGrant", LeaseGrantRequest.newBuilder().setTTL(60).build()))
-            .eventually(grpc::close);
-    Futures.await(calls, "calls");
+    Endpoint member = new Endpoint("127.0.0.1", port, false);
+    try (Connector grpc = new Connector(1, Connector.Credentials.NONE)) {
+      grpc.call(
+          member,
+          "/etcdserverpb.KV/Put",
+          PutRequest.newBuilder().setKey(key).setValue(key).build(),
+          PutResponse.parser());
+      grpc.call(
+          member,
+          "/etcdserverpb.KV/Range",
+          RangeRequest.newBuilder().setKey(key).build(),
+          RangeResponse.parser());
+      grpc.call(
+          member, "/etcdserverpb.KV/Txn", TxnRequest.getDefaultInstance(), TxnResponse.parser());
+      grpc.call(
+          member,
+          "/etcdserverpb.Lease/LeaseGrant",
+          LeaseGrantRequest.newBuilder().setTTL(60).build(),
+          LeaseGrantResponse.parser());
+    } catch (IOException e) {
+      throw new UncheckedIOException("a call of the training has failed", e);
+    }
     HttpClient http = vertx.createHttpClient();
     for (String path : new String[] {"/health", "/metrics", "/version"}) {
       Futures.await(

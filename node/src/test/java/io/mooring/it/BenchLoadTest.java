@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class BenchLoadTest {
 
-  private static final KeySpace SPACE = KeySpace.of(1_200, 300);
+  private static final KeySpace SPACE = KeySpace.of(1_200, 300, 8);
 
   @TempDir private static Path directory;
 
@@ -48,7 +48,7 @@ class BenchLoadTest {
     connector = new Connector(1, Credentials.NONE);
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     load = Load.connect(connector, List.of(endpoint), SPACE, 8, 1);
-    load.prepare();
+    load.prepare(1);
   }
 
   @AfterAll
@@ -127,7 +127,7 @@ class BenchLoadTest {
           AuthEnableResponse.parser());
       secure.logIn(endpoint);
       try (Load users = Load.connect(secure, List.of(endpoint), SPACE, 2, 1)) {
-        users.prepare();
+        users.prepare(1);
         Recorder recorder = users.run(Mix.parse("put", SPACE), 0, 0.1, Load.Progress.NONE);
         assertThat(recorder.failures()).isEmpty();
         assertThat(recorder.succeededCalls()).isPositive();
@@ -170,7 +170,7 @@ class BenchLoadTest {
   @Test
   void aWrongAnswerCountsAsAFailure() throws IOException {
     // The keys have values of 300 bytes, so that this key space finds each of them wrong.
-    Mix other = Mix.parse("get", KeySpace.of(1_200, 301));
+    Mix other = Mix.parse("get", KeySpace.of(1_200, 301, 8));
     Recorder recorder = load.run(other, 100, 0.1, Load.Progress.NONE);
     assertThat(recorder.succeededCalls()).isZero();
     assertThat(recorder.failures()).containsKey("wrong answer: a key has the value of another");

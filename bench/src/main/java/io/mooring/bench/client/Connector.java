@@ -191,18 +191,7 @@ public final class Connector implements AutoCloseable {
    */
   public <T extends MessageLite> T call(
       Endpoint server, String path, MessageLite request, Parser<T> parser) throws IOException {
-    EventLoop loop = nextLoop();
-    CompletableFuture<ByteString> reply = new CompletableFuture<>();
-    CompletableFuture<Connection> opened = connect(loop, server);
-    opened.whenComplete(
-        (connection, failure) -> {
-          if (connection == null) {
-            reply.completeExceptionally(failure);
-            return;
-          }
-          connection.call(path, Unpooled.wrappedBuffer(request.toByteArray()), new Single(reply));
-          connection.flush();
-        });
+    CompletableFuture<ByteString> reply = send(server, path, request);
     try {
       return parser.parseFrom(reply.get(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS));
     } catch (ExecutionException e) {
@@ -215,8 +204,33 @@ public final class Connector implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     } finally {
-      opened.thenAccept(connection -> loop.execute(connection::close));
+      reply.cancel(false);
     }
+  }
+
+  /**
+   * Makes one call on a connection of its own, which closes when the result is complete or
+   * canceled.
+   *
+   * @return the last reply; fails with an {@link IOException}
+   */
+  public CompletableFuture<ByteString> send(Endpoint server, String path, MessageLite request) {
+    EventLoop loop = nextLoop();
+    CompletableFuture<ByteString> reply = new CompletableFuture<>();
+    connect(loop, server)
+        .whenCompleteAsync(
+            (connection, failure) -> {
+              if (connection == null) {
+                reply.completeExceptionally(failure);
+                return;
+              }
+              connection.call(
+                  path, Unpooled.wrappedBuffer(request.toByteArray()), new Single(reply));
+              connection.flush();
+              reply.whenCompleteAsync((answer, cause) -> connection.close(), loop);
+            },
+            loop);
+    return reply;
   }
 
   /** Keeps the last message of a call until its end. */

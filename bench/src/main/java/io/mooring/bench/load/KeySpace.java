@@ -14,9 +14,10 @@ import java.util.SplittableRandom;
  *
  * @param count how many keys are loaded before the measurement
  * @param valueBytes the size of every value, at least {@value #DIGITS}
+ * @param leases how many leases are granted before the measurement
  * @param pool random bytes, longer than a value
  */
-public record KeySpace(int count, int valueBytes, byte[] pool) {
+public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
 
   static final String PREFIX = "bench/";
   static final int DIGITS = 10;
@@ -26,10 +27,10 @@ public record KeySpace(int count, int valueBytes, byte[] pool) {
   private static final int POOL_BYTES = 64 << 10;
 
   /** Creates a key space whose random bytes follow from a fixed seed. */
-  public static KeySpace of(int count, int valueBytes) {
+  public static KeySpace of(int count, int valueBytes, int leases) {
     byte[] pool = new byte[POOL_BYTES + valueBytes];
     new SplittableRandom(20).nextBytes(pool);
-    return new KeySpace(count, valueBytes, pool);
+    return new KeySpace(count, valueBytes, leases, pool);
   }
 
   static void writeKey(ByteBuf out, long number) {
@@ -69,6 +70,7 @@ public record KeySpace(int count, int valueBytes, byte[] pool) {
     return other instanceof KeySpace space
         && space.count == count
         && space.valueBytes == valueBytes
+        && space.leases == leases
         && Arrays.equals(space.pool, pool);
   }
 

@@ -16,8 +16,8 @@ final class Leases {
     Protobuf.writeNumber(out, 2, id);
   }
 
-  /** The renewal of the client's own lease. */
-  record Renew(Style style) implements Operation {
+  /** The renewal of a random one of the leases. */
+  record Renew(Style style, int leases) implements Operation {
     @Override
     public String path(Exchange exchange) {
       return "/etcdserverpb.Lease/LeaseKeepAlive";
@@ -25,7 +25,7 @@ final class Leases {
 
     @Override
     public void write(ByteBuf out, Exchange exchange) {
-      Protobuf.writeNumber(out, 1, FIRST_LEASE + exchange.client);
+      Protobuf.writeNumber(out, 1, FIRST_LEASE + exchange.pick(leases));
     }
 
     @Override
@@ -56,7 +56,7 @@ final class Leases {
 
     @Override
     public void write(ByteBuf out, Exchange exchange) {
-      long id = FIRST_LEASE + 1_000_000 + exchange.client;
+      long id = FIRST_LEASE - 1 - exchange.client;
       if (exchange.step == 0) {
         grant(out, id);
       } else {

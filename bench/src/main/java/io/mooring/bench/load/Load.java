@@ -38,14 +38,12 @@ public final class Load implements AutoCloseable {
   private final Connector connector;
   private final List<Endpoint> endpoints;
   private final KeySpace space;
-  private final int clients;
   private final List<Worker> workers = new ArrayList<>();
 
-  private Load(Connector connector, List<Endpoint> endpoints, KeySpace space, int clients) {
+  private Load(Connector connector, List<Endpoint> endpoints, KeySpace space) {
     this.connector = connector;
     this.endpoints = endpoints;
     this.space = space;
-    this.clients = clients;
   }
 
   /**
@@ -57,7 +55,7 @@ public final class Load implements AutoCloseable {
   public static Load connect(
       Connector connector, List<Endpoint> endpoints, KeySpace space, int clients, int loops)
       throws IOException {
-    Load load = new Load(connector, endpoints, space, clients);
+    Load load = new Load(connector, endpoints, space);
     List<CompletableFuture<Void>> opened = new ArrayList<>();
     int used = Math.min(loops, clients);
     for (int i = 0; i < used; i++) {
@@ -73,23 +71,26 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Puts all keys, and grants a lease to each client.
+   * Puts all keys, and grants all leases.
    *
+   * @param versions how often each key is put
    * @throws IOException names the first request that failed
    */
-  public void prepare() throws IOException {
-    Bulk keys =
-        new Bulk(
-            "/etcdserverpb.KV/Put",
-            space.count(),
-            (out, number) -> Writes.put(out, space, number, number * 0x9E3779B97F4A7C15L));
-    await(keys.start(), LOADING_SECONDS);
+  public void prepare(int versions) throws IOException {
+    for (int i = 0; i < versions; i++) {
+      Bulk keys =
+          new Bulk(
+              "/etcdserverpb.KV/Put",
+              space.count(),
+              (out, number) -> Writes.put(out, space, number, number * 0x9E3779B97F4A7C15L));
+      await(keys.start(), LOADING_SECONDS);
+    }
     Bulk leases =
         new Bulk(
             "/etcdserverpb.Lease/LeaseGrant",
-            clients,
+            space.leases(),
             (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number));
-    await(leases.start(), WAIT_SECONDS);
+    await(leases.start(), LOADING_SECONDS);
   }
 
   /**

@@ -27,7 +27,7 @@ interface Operation {
   /** Keys in one page of a paged range; Kubernetes uses the same number. */
   int PAGE = 500;
 
-  /** The lease of client 0; those of the others follow it. */
+  /** The id of the first lease of a key space; the others follow it. */
   long FIRST_LEASE = 7_587_869_134_000L;
 
   String path(Exchange exchange);
@@ -57,7 +57,7 @@ interface Operation {
    * @throws IllegalArgumentException names the unknown word
    */
   static Operation named(String name, KeySpace space) {
-    Matcher range = Pattern.compile("range-([0-9]{1,7})(-paged|-streamed)?").matcher(name);
+    Matcher range = Pattern.compile("range-([0-9]{1,7})(-paged|-streamed|-counted)?").matcher(name);
     if (range.matches()) {
       int keys = Integer.parseInt(range.group(1));
       if (keys < 1 || keys > MAX_RANGE) {
@@ -66,6 +66,7 @@ interface Operation {
       return switch (range.group(2) == null ? "" : range.group(2)) {
         case "-paged" -> new Reads.Pages(space, keys);
         case "-streamed" -> new Reads.Stream(space, keys);
+        case "-counted" -> new Reads.Counted(space, keys);
         default -> new Reads.Range(space, keys, false);
       };
     }
@@ -76,15 +77,15 @@ interface Operation {
       case "txn" -> new Writes.Increment();
       case "delete" -> new Writes.PutAndDelete(space);
       case "lease" -> new Leases.GrantAndRevoke();
-      case "renew" -> new Leases.Renew(Style.SHARED_STREAM);
-      case "renew-each" -> new Leases.Renew(Style.STREAM_EACH);
+      case "renew" -> new Leases.Renew(Style.SHARED_STREAM, space.leases());
+      case "renew-each" -> new Leases.Renew(Style.STREAM_EACH, space.leases());
       default ->
           throw new IllegalArgumentException(
               "unknown operation "
                   + name
                   + "; there are put, get, get-serializable, range-N, range-N-paged,"
-                  + " range-N-streamed, txn, delete, lease, renew and renew-each, and the loads"
-                  + " watch, registry, restart and size, which cannot be part of a mix");
+                  + " range-N-streamed, range-N-counted, txn, delete, lease, renew and renew-each, and the loads"
+                  + " watch, catch-up, registry, cold, failover, restart and size, which cannot be part of a mix");
     };
   }
 }

@@ -7,6 +7,8 @@ final class Reads {
 
   private static final String RANGE = "/etcdserverpb.KV/Range";
 
+  private static final int COUNT = 4 << 3;
+
   private Reads() {}
 
   /** A read of one key, or of neighbouring keys at once. */
@@ -55,6 +57,8 @@ final class Reads {
         int tag = (int) Protobuf.readVarint(reply);
         if (tag == (2 << 3 | Protobuf.BYTES)) {
           keyValue(reply, exchange);
+        } else if (tag == COUNT) {
+          exchange.memory = Protobuf.readVarint(reply);
         } else {
           Protobuf.skip(reply, tag);
         }
@@ -98,6 +102,34 @@ final class Reads {
     }
   }
 
+  /** The first page of a list of all keys, with the count of all. */
+  static final class Counted extends Range {
+    Counted(KeySpace space, int keys) {
+      super(space, keys, false);
+    }
+
+    @Override
+    public void write(ByteBuf out, Exchange exchange) {
+      writePage(out, 0, space.count(), keys);
+    }
+
+    @Override
+    public boolean complete(Exchange exchange) {
+      if (exchange.memory != space.count()) {
+        exchange.wrong = "counted " + exchange.memory + " keys instead of " + space.count();
+      }
+      return super.complete(exchange);
+    }
+  }
+
+  private static void writePage(ByteBuf out, long first, long end, int limit) {
+    Protobuf.writeBytesHeader(out, 1, KeySpace.KEY_BYTES);
+    KeySpace.writeKey(out, first);
+    Protobuf.writeBytesHeader(out, 2, KeySpace.KEY_BYTES);
+    KeySpace.writeKey(out, end);
+    Protobuf.writeNumber(out, 3, limit);
+  }
+
   /** A read of neighbouring keys in pages, as Kubernetes lists. */
   static final class Pages extends Range {
     Pages(KeySpace space, int keys) {
@@ -107,11 +139,7 @@ final class Reads {
     @Override
     public void write(ByteBuf out, Exchange exchange) {
       long first = firstKey(exchange);
-      Protobuf.writeBytesHeader(out, 1, KeySpace.KEY_BYTES);
-      KeySpace.writeKey(out, first + (long) exchange.step * PAGE);
-      Protobuf.writeBytesHeader(out, 2, KeySpace.KEY_BYTES);
-      KeySpace.writeKey(out, first + keys);
-      Protobuf.writeNumber(out, 3, PAGE);
+      writePage(out, first + (long) exchange.step * PAGE, first + keys, PAGE);
     }
 
     @Override

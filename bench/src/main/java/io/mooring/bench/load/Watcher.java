@@ -33,13 +33,13 @@ final class Watcher implements Replies {
   /** Receives what a watcher sees, on its event loop. */
   interface Observer {
     /** The server has accepted the watch; called once, also when the watcher reconnects. */
-    void accepted();
+    default void accepted() {}
 
     /** The watcher has a change that it did not have before. */
-    void changed(int change);
+    default void changed(int change) {}
 
     /** A key was deleted. */
-    void deleted();
+    default void deleted() {}
   }
 
   private final EventLoop loop;
@@ -48,6 +48,7 @@ final class Watcher implements Replies {
   private final Observer observer;
   private final BitSet seen = new BitSet();
   private long nextRevision;
+  private long eventCount;
   private boolean stopped;
 
   /**
@@ -60,6 +61,16 @@ final class Watcher implements Replies {
     this.link = link;
     this.prefix = prefix;
     this.observer = observer;
+  }
+
+  /** Like {@link #start}, with the events from a past revision on. */
+  void startAt(long revision) {
+    nextRevision = revision;
+    start();
+  }
+
+  long eventCount() {
+    return eventCount;
   }
 
   /** Opens the stream, as soon as there is a connection. */
@@ -110,6 +121,7 @@ final class Watcher implements Replies {
     while (message.isReadable()) {
       int tag = (int) Protobuf.readVarint(message);
       if (tag == EVENTS) {
+        eventCount++;
         event(message);
       } else {
         Protobuf.skip(message, tag);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 
@@ -34,8 +35,7 @@ public final class HtmlReport {
   }
 
   private String page() throws IOException {
-    Verdict verdict = Verdict.of(report.sections().get(0));
-    boolean single = report.sections().size() == 1;
+    Verdict verdict = headline();
     out.append(
         """
         <!doctype html>
@@ -51,18 +51,17 @@ public final class HtmlReport {
         <p class="kicker">Mooring benchmark · %s</p>
         """
             .formatted(
-                escape(single ? verdict.headline() : "Mooring benchmark"),
+                escape(verdict.headline()),
                 resource(UPLOT + "uPlot.min.css"),
                 resource("report.css"),
                 escape(report.finished())));
-    if (single) {
-      verdict(verdict, "h1");
-    } else {
-      out.append("<h1>").append(report.sections().size()).append(" loads compared</h1>\n");
-    }
+    verdict(verdict, "h1");
     warnings(report.warnings());
     for (int i = 0; i < report.sections().size(); i++) {
-      section(i, single);
+      section(i, report.sections().size() == 1);
+    }
+    for (int i = 0; i < report.growth().size(); i++) {
+      growth(i);
     }
     facts();
     out.append("</main>\n<script type=\"application/json\" id=\"data\">")
@@ -73,6 +72,16 @@ public final class HtmlReport {
         .append(resource("report.js"))
         .append("</script>\n</body>\n</html>\n");
     return out.toString();
+  }
+
+  private Verdict headline() {
+    if (!report.growth().isEmpty()) {
+      return new Verdict("What changes with --" + report.growth().get(0).option(), "");
+    }
+    int loads = report.sections().size();
+    return loads == 1
+        ? Verdict.of(report.sections().get(0))
+        : new Verdict(loads + " loads compared", "");
   }
 
   private void verdict(Verdict verdict, String heading) {
@@ -108,6 +117,29 @@ public final class HtmlReport {
     }
     out.append("</div>\n");
     rounds(section);
+  }
+
+  private void growth(int index) {
+    Growth growth = report.growth().get(index);
+    element("h2", "", growth.title());
+    element("p", "soft", growth.description());
+    warnings(growth.warnings());
+    out.append("<div class=\"grid\">\n");
+    growth
+        .curves()
+        .forEach(
+            (title, steps) -> {
+              out.append("<div class=\"card\">");
+              element("h3", "", title);
+              element(
+                  "p", "soft", steps.get(0).moreIsBetter() ? "More is better" : "Less is better");
+              chart(
+                  steps.get(0).targets(),
+                  "data-growth=\"%d\" data-metric=\"%s\"".formatted(index, title));
+              table(steps);
+              out.append("</div>\n");
+            });
+    out.append("</div>\n");
   }
 
   private void warnings(List<String> warnings) {
@@ -181,19 +213,19 @@ public final class HtmlReport {
   private void curves(int index, Section section) {
     out.append("<div class=\"card wide\">");
     element("h3", "", "From the first second");
-    element(
-        "p",
-        "soft",
-        "Requests or events a second while a target warms up. The figures above were taken"
-            + " afterwards.");
+    element("p", "soft", "Requests or events a second while a target warms up.");
+    chart(section.warmUp().keySet(), "data-section=\"" + index + "\"");
+    out.append("</div>\n");
+  }
+
+  /** Adds a legend, and a box in which the script draws the data that the attributes name. */
+  private void chart(Collection<String> targets, String attributes) {
     out.append("<div class=\"legend\">");
-    for (String target : section.warmUp().keySet()) {
+    for (String target : targets) {
       out.append("<span><i class=\"dot ").append(colour(target)).append("\"></i>");
       out.append(escape(target)).append("</span>");
     }
-    out.append("</div><div class=\"chart\" data-section=\"")
-        .append(index)
-        .append("\"></div></div>\n");
+    out.append("</div><div class=\"chart\" ").append(attributes).append("></div>");
   }
 
   private void table(List<Metric> metrics) {

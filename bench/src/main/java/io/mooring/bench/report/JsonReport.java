@@ -19,8 +19,6 @@ public final class JsonReport {
               .put("version", target.version())
               .put("command", target.command()));
     }
-    JsonArray sections = new JsonArray();
-    report.sections().forEach(section -> sections.add(section(section)));
     return new JsonObject()
         .put("finished", report.finished())
         .put("command", report.command())
@@ -34,9 +32,21 @@ public final class JsonReport {
                 .put("fileSystem", report.machine().fileSystem()))
         .put("ceilingPerSecond", Math.round(report.ceilingPerSecond()))
         .put("targets", targets)
-        .put("sections", sections)
+        .put("sections", sections(report.sections()))
+        .put("growth", new JsonArray(report.growth().stream().map(JsonReport::growth).toList()))
         .put("warnings", new JsonArray(report.warnings()))
         .encode();
+  }
+
+  private static JsonObject growth(Growth growth) {
+    return new JsonObject()
+        .put("option", growth.option())
+        .put("steps", new JsonArray(growth.steps()))
+        .put("sections", sections(growth.sections()));
+  }
+
+  private static JsonArray sections(List<Section> sections) {
+    return new JsonArray(sections.stream().map(JsonReport::section).toList());
   }
 
   private static JsonObject section(Section section) {

@@ -29,10 +29,19 @@ public final class MarkdownReport {
       if (!section.details().isEmpty()) {
         table(section.details(), false);
       }
-      section.warnings().forEach(warning -> out.append("- ").append(warning).append('\n'));
-      if (!section.warnings().isEmpty()) {
-        out.append('\n');
-      }
+      list(section.warnings());
+    }
+    for (Growth growth : report.growth()) {
+      paragraph("## " + growth.title());
+      paragraph(growth.description());
+      growth
+          .curves()
+          .forEach(
+              (title, steps) -> {
+                paragraph("### " + title);
+                table(steps, false);
+              });
+      list(growth.warnings());
     }
     paragraph("## How it was measured");
     report.warnings().forEach(this::paragraph);
@@ -60,6 +69,12 @@ public final class MarkdownReport {
 
   private void paragraph(String text) {
     out.append(text.strip()).append("\n\n");
+  }
+
+  private void list(List<String> items) {
+    if (!items.isEmpty()) {
+      paragraph("- " + String.join("\n- ", items));
+    }
   }
 
   private void table(List<Metric> metrics, boolean withSpread) {

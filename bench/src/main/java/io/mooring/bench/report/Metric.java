@@ -33,6 +33,13 @@ public final class Metric {
     return this;
   }
 
+  /** Returns the same values under another title. */
+  Metric withTitle(String other) {
+    Metric copy = new Metric(other, explanation, unit, moreIsBetter);
+    copy.rounds.putAll(rounds);
+    return copy;
+  }
+
   public String title() {
     return title;
   }

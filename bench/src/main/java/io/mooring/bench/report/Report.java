@@ -11,7 +11,8 @@ import java.util.List;
  * @param machine where it ran
  * @param ceilingPerSecond what the load generator reaches against a server that does nothing
  * @param targets what was measured
- * @param sections one for each workload
+ * @param sections one for each workload; empty if there are growth curves
+ * @param growth one for each workload if an option had several values, else empty
  * @param warnings what makes all results less certain
  */
 public record Report(
@@ -21,6 +22,7 @@ public record Report(
     double ceilingPerSecond,
     List<TargetFacts> targets,
     List<Section> sections,
+    List<Growth> growth,
     List<String> warnings) {
 
   /**

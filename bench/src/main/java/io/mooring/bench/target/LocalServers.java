@@ -142,6 +142,19 @@ public final class LocalServers implements Target {
     member.process = builder.start();
   }
 
+  /** Ends all members, deletes their data, and starts them as a new cluster. */
+  public synchronized void startEmpty() throws IOException {
+    checkOpen();
+    for (int i = 0; i < members.size(); i++) {
+      kill(i);
+    }
+    deleteAll(directory);
+    Files.createDirectory(directory);
+    for (int i = 0; i < members.size(); i++) {
+      startMember(i);
+    }
+  }
+
   /** Ends one member at once, as a power cut would, and waits until it is gone. */
   public void kill(int index) {
     @Nullable Process process = members.get(index).process;

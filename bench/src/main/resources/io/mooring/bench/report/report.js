@@ -7,24 +7,52 @@ function colour(name) {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 }
 
-function thousands(value) {
-  return value >= 1000 ? value / 1000 + "k" : String(value);
+// For each unit: the factor between its suffixes, and these.
+const UNITS = {
+  PER_SECOND: [1000, "", "k", "M"],
+  COUNT: [1000, "", "k", "M"],
+  MICROSECONDS: [1000, " µs", " ms", " s"],
+  BYTES: [1024, " B", " KiB", " MiB", " GiB"],
+};
+
+function short(value, unit) {
+  const [factor, ...suffixes] = UNITS[unit];
+  const power = Math.max(0, suffixes.findLastIndex((_, i) => value >= factor ** i));
+  return Number((value / factor ** power).toPrecision(3)) + suffixes[power];
+}
+
+function median(values) {
+  const sorted = [...values].sort((a, b) => a - b);
+  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
+}
+
+function warmUpCurves(section) {
+  const curves = Object.values(section.warmUp);
+  const points = Math.max(...curves.map((curve) => curve.length));
+  const x = Array.from({ length: points }, (_, i) => ((i + 1) * section.stepMs) / 1000);
+  const lines = curves.map((curve) => x.map((_, i) => curve[i] ?? null));
+  return { x, lines, unit: "PER_SECOND", marked: false, xAxis: { values: (_, ticks) => ticks.map((tick) => tick + " s") } };
+}
+
+// The steps stand at equal distances, whatever their values.
+function growthCurves(growth, title) {
+  const metrics = growth.sections.map((section) => section.metrics.find((metric) => metric.title === title));
+  const x = growth.steps.map((_, i) => i);
+  const lines = Object.keys(metrics[0].rounds).map((name) => metrics.map((metric) => median(metric.rounds[name])));
+  const xAxis = { splits: () => x, values: () => growth.steps.map((step) => short(step, "COUNT")) };
+  return { x, lines, unit: metrics[0].unit, marked: true, xAxis };
 }
 
 function draw(box) {
-  const section = data.sections[Number(box.dataset.section)];
-  const names = Object.keys(section.warmUp);
-  const points = Math.max(...names.map((name) => section.warmUp[name].length));
-  const seconds = Array.from({ length: points }, (_, i) => ((i + 1) * section.stepMs) / 1000);
+  const { section, growth, metric } = box.dataset;
+  const { x, lines, unit, marked, xAxis } = growth ? growthCurves(data.growth[growth], metric) : warmUpCurves(data.sections[section]);
   const axis = { stroke: colour("--soft"), grid: { stroke: colour("--line"), width: 1 }, ticks: { show: false }, font: "12px system-ui, sans-serif" };
   const dots = box.previousElementSibling.querySelectorAll(".dot");
-  const series = names.map((name, i) => ({
-    label: name,
+  const series = lines.map((_, i) => ({
     stroke: getComputedStyle(dots[i]).backgroundColor,
     width: 2,
-    points: { show: false },
+    points: { show: marked },
   }));
-  const values = names.map((name) => seconds.map((_, i) => section.warmUp[name][i] ?? null));
   box.replaceChildren();
   return new uPlot(
     {
@@ -34,12 +62,12 @@ function draw(box) {
       cursor: { show: false },
       scales: { x: { time: false }, y: { range: (_, low, high) => [0, high * 1.08] } },
       axes: [
-        { ...axis, size: 28, values: (_, ticks) => ticks.map((tick) => tick + " s") },
-        { ...axis, size: 48, values: (_, ticks) => ticks.map(thousands) },
+        { ...axis, size: 28, ...xAxis },
+        { ...axis, size: 64, values: (_, ticks) => ticks.map((tick) => short(tick, unit)) },
       ],
       series: [{}, ...series],
     },
-    [seconds, ...values],
+    [x, ...lines],
     box,
   );
 }

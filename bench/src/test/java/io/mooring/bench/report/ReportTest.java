@@ -47,6 +47,7 @@ class ReportTest {
             new Report.TargetFacts("lmdb", "Mooring 1", "java -jar mooring.jar"),
             new Report.TargetFacts("rocksdb", "Mooring 1", "java -jar mooring.jar")),
         List.of(section(RATE, MEMORY)),
+        List.of(),
         List.of());
   }
 

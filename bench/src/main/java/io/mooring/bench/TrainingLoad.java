@@ -1,0 +1,47 @@
+package io.mooring.bench;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.FanOut;
+import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The clients of the members that train a JVM after a build. They are a program of their own, so
+ * that this JVM learns only what members do.
+ */
+public final class TrainingLoad {
+  private static final int CLIENTS = 300;
+  private static final int WATCHERS = 50;
+  private static final KeySpace SPACE = KeySpace.of(5_000, 256, CLIENTS);
+  private static final String CALLS =
+      "put=50,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
+
+  /** The share of the time in which watchers get events. */
+  private static final double WATCHING = 0.15;
+
+  private TrainingLoad() {}
+
+  /**
+   * Runs the load.
+   *
+   * @param arguments how many seconds, and the client URLs of the members
+   * @throws IOException when a member does not serve
+   */
+  public static void main(String[] arguments) throws IOException {
+    int seconds = Integer.parseInt(arguments[0]);
+    List<Endpoint> members = Arrays.stream(arguments).skip(1).map(Endpoint::parse).toList();
+    try (Connector connector = new Connector(1, Connector.Credentials.NONE);
+        Load load = Load.connect(connector, members, SPACE, CLIENTS, 1)) {
+      load.prepare(1);
+      try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
+        watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
+      }
+      load.run(Mix.parse(CALLS, SPACE), 0, (1 - WATCHING) * seconds, Load.Progress.NONE);
+    }
+  }
+}

@@ -1,0 +1,54 @@
+package io.mooring.bench.report;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The results of one workload at several values of an option, such as the number of keys.
+ *
+ * @param option its name, without dashes
+ * @param steps its values
+ * @param sections the results, one for each step
+ */
+public record Growth(String option, List<Integer> steps, List<Section> sections) {
+
+  /** Returns a heading such as {@code put by keys}. */
+  public String title() {
+    return sections.get(0).name() + " by " + option;
+  }
+
+  /** Says what was measured. */
+  public String description() {
+    return "Each step has new servers. The first: " + sections.get(0).description();
+  }
+
+  /** Returns the quantities by their titles, each with a metric for every step, named after it. */
+  public Map<String, List<Metric>> curves() {
+    Map<String, List<Metric>> curves = new LinkedHashMap<>();
+    for (int i = 0; i < steps.size(); i++) {
+      for (Metric metric : sections.get(i).metrics()) {
+        curves
+            .computeIfAbsent(metric.title(), title -> new ArrayList<>())
+            .add(metric.withTitle(label(i)));
+      }
+    }
+    return curves;
+  }
+
+  /** Returns the warnings of all steps. */
+  public List<String> warnings() {
+    List<String> all = new ArrayList<>();
+    for (int i = 0; i < steps.size(); i++) {
+      for (String warning : sections.get(i).warnings()) {
+        all.add("With --%s %d: %s".formatted(option, steps.get(i), warning));
+      }
+    }
+    return all;
+  }
+
+  private String label(int step) {
+    return "%,d".formatted(steps.get(step));
+  }
+}
