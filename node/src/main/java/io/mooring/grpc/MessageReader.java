@@ -102,8 +102,8 @@ final class MessageReader {
     int leftBytes = stopped ? 0 : all.readableBytes();
     if (leftBytes == 0) {
       rest = null;
-    } else if (kept == null) {
-      rest = Unpooled.buffer(leftBytes).writeBytes(data);
+    } else if (kept == null || leftBytes < kept.capacity() / 4) {
+      rest = Unpooled.buffer(leftBytes).writeBytes(all);
     }
     stream.consumed(bytes - leftBytes);
     if (ended && !blocked()) {
@@ -138,6 +138,9 @@ final class MessageReader {
       arrivalTimer.cancel();
     }
     endShare();
+    if (rest != null) {
+      resume();
+    }
   }
 
   /** Returns the share of the last message, which was handled. */

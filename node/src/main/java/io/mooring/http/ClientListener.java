@@ -26,6 +26,8 @@ public record ClientListener(
     HTTP
   }
 
+  private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
+
   /** Switches off Netty's limit on canceled calls, 200 in 30 s; {@link Http2Guard} has its own. */
   private static final int NO_RESET_LIMIT = 0;
 
@@ -53,6 +55,7 @@ public record ClientListener(
                 .setMaxConcurrentStreams(maxConcurrentStreams)
                 .setInitialWindowSize(Limits.streamWindowBytes())
                 .setMaxHeaderListSize(Limits.HEADERS_BYTES))
+        .setHttp2ConnectionWindowSize(CONNECTION_WINDOW_BYTES)
         .setHttp2RstFloodMaxRstFramePerWindow(NO_RESET_LIMIT);
     return tls == null ? options : tls.secure(options);
   }

@@ -110,7 +110,7 @@ final class ClientVerticle extends VerticleBase {
     Http2ConnectionHandler backend = NettyChannel.http2(connection);
     if (backend != null) {
       takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));
-      connection.setWindowSize(StreamRelay.BACKEND_WINDOW_BYTES);
+
     } else {
       // Vert.x flushes each event of a watch. This handler flushes those of a turn together.
       channel
@@ -137,6 +137,7 @@ final class ClientVerticle extends VerticleBase {
         new ServerConnection.Settings(
             listener.maxConcurrentStreams(),
             Limits.streamWindowBytes(),
+            backend.decoder().flowController().windowSize(backend.connection().connectionStream()),
             backend.encoder().flowController().initialWindowSize());
     ServerConnection http2 =
         new ServerConnection(

@@ -24,6 +24,7 @@ final class FrameWriter {
   private static final int NO_HEADER_TABLE = 0x20;
 
   private static final int MIN_CAPACITY_BYTES = 512;
+  private static final int MAX_CAPACITY_BYTES = 128 << 10;
 
   private final ByteBufAllocator allocator;
   private final Runnable onFirstFrame;
@@ -52,7 +53,8 @@ final class FrameWriter {
     ByteBuf frames = buffer;
     if (frames != null) {
       // The next turn is probably like the last ones, and growing a buffer copies it.
-      capacityBytes = Math.max(size() + MIN_CAPACITY_BYTES, capacityBytes / 2);
+      capacityBytes =
+          Math.min(MAX_CAPACITY_BYTES, Math.max(size() + MIN_CAPACITY_BYTES, capacityBytes / 2));
       buffer = null;
     }
     return frames;

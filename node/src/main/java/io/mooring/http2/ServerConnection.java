@@ -26,9 +26,10 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
-import it.unimi.dsi.fastutil.ints.Int2ObjectOpenHashMap;
 import it.unimi.dsi.fastutil.objects.ObjectLinkedOpenHashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
@@ -56,9 +57,6 @@ public final class ServerConnection extends ByteToMessageDecoder {
   /** Time in which a client may read why its connection ends. */
   private static final long FAREWELL_SECONDS = 1;
 
-  /** What a client may have sent on all streams together that the server has not consumed. */
-  static final int RECEIVE_WINDOW_BYTES = 16 << 20;
-
   /** Frames go to the socket when this much is collected. */
   private static final int WRITE_BYTES = 96 << 10;
 
@@ -71,13 +69,15 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private static final HeaderBlock HEADERS_TOO_LARGE = HeaderBlock.of(":status", "431");
 
   /**
-   * What the two sides have announced in their first settings.
+   * What the two sides have announced so far.
    *
    * @param maxStreams streams that the client may have open
    * @param receiveWindowBytes the server's initial window of a stream, at most 65,535
+   * @param connectionWindowBytes the server's window of the connection
    * @param sendWindowBytes the client's initial window of a stream
    */
-  public record Settings(int maxStreams, int receiveWindowBytes, int sendWindowBytes) {}
+  public record Settings(
+      int maxStreams, int receiveWindowBytes, int connectionWindowBytes, int sendWindowBytes) {}
 
   private enum State {
     OPEN,
@@ -94,8 +94,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final Receiver receiver = new Receiver();
   private final FrameWriter frames;
   private final Runnable sendTask = this::send;
-  private final ReceiveWindow receiveWindow = new ReceiveWindow(DEFAULT_WINDOW_SIZE);
-  private final Int2ObjectOpenHashMap<ServerStream> streams = new Int2ObjectOpenHashMap<>(64);
+  private final ReceiveWindow receiveWindow;
+  private final Map<Integer, ServerStream> streams = new HashMap<>();
 
   /** Streams with frames to send, in the order of their turns. */
   private final ObjectLinkedOpenHashSet<ServerStream> ready = new ObjectLinkedOpenHashSet<>(2);
@@ -131,6 +131,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     this.channel = channel;
     this.settings = settings;
     this.guard = guard;
+    this.receiveWindow = new ReceiveWindow(settings.connectionWindowBytes());
     this.requests = requests;
     this.frames = new FrameWriter(channel.alloc(), this::scheduleSend);
     this.initialSendWindow = settings.sendWindowBytes();
@@ -139,7 +140,6 @@ public final class ServerConnection extends ByteToMessageDecoder {
   @Override
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;
-    extendWindow(RECEIVE_WINDOW_BYTES - DEFAULT_WINDOW_SIZE);
   }
 
   // Receiving
@@ -165,6 +165,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     try {
       reader.readFrame(context, in, receiver);
     } catch (Http2Exception.StreamException e) {
+      reader.close(); // forgets a block of headers that has failed; the reader stays usable
       int id = e.streamId();
       if (id > lastStreamId && id % 2 == 1) {
         lastStreamId = id; // its headers were malformed, and its data may follow
@@ -508,7 +509,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   void remove(ServerStream stream, int unconsumedBytes) {
     streams.remove(stream.id());
-    if (stream.full()) {
+    if (stream.waits()) {
       ready.remove(stream);
       stalled.remove(stream);
     }

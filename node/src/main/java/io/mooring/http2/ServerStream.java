@@ -2,7 +2,6 @@ package io.mooring.http2;
 
 import io.mooring.base.Check;
 import io.netty.buffer.ByteBuf;
-import io.netty.handler.codec.http2.Http2Error;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -12,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * One request and its response. What the owner writes goes straight into the connection's buffer if
  * the client has room for it, and otherwise waits here for its turn.
  *
- * <p>The stream closes when the end of the response is written, when either side resets it, or with
- * its connection. A closed stream drops what is written to it.
+ * <p>The stream closes when both have ended, when either side resets it, or with its connection. A
+ * closed stream drops what is written to it.
  */
 public final class ServerStream {
   /**
@@ -23,6 +22,9 @@ public final class ServerStream {
 
   /** Data up to this size does not wait for a turn. */
   private static final int OUT_OF_TURN_BYTES = 64 << 10;
+
+  /** With more waiting data the stream is full, however fast its client is. */
+  private static final int FULL_BYTES = 256 << 10;
 
   private final ServerConnection connection;
   private final int id;
@@ -41,7 +43,9 @@ public final class ServerStream {
   /** Null while nothing waits, which is the rule. */
   private @Nullable ArrayDeque<Part> queue;
 
+  private long queuedBytes;
   private boolean answered;
+  private boolean responseEnded;
   private boolean closed;
 
   /** Receives what the client does with a stream. */
@@ -54,11 +58,14 @@ public final class ServerStream {
      */
     void onData(ByteBuf data, boolean last);
 
-    /** Called when the stream is no longer {@link #full}. */
+    /** Called when all that waited has been sent, so that the stream is not {@link #full}. */
     default void onDrain() {}
 
-    /** Called when the stream closes before the end of the response, except by {@link #reset}. */
+    /** Called when the client has reset the stream, has broken a rule, or has left. */
     void onReset();
+
+    /** Called when the stream closes, in whatever way. */
+    default void onClose() {}
   }
 
   /** Receives what becomes of written data. */
@@ -145,7 +152,12 @@ public final class ServerStream {
     }
   }
 
-  private void giveWindow(int bytes) {
+  /** Leaves it to the listener to return bytes to the windows of stream and connection. */
+  void handOver(int bytes) {
+    unconsumedBytes -= bytes;
+  }
+
+  void giveWindow(int bytes) {
     int update = requestEnded ? 0 : receiveWindow.give(bytes);
     if (update > 0) {
       connection.controlFrame().windowUpdate(id, update);
@@ -172,6 +184,7 @@ public final class ServerStream {
     } else if (!closed) {
       listener.onData(data, requestEnded);
     }
+    closeIfEnded();
   }
 
   // The response
@@ -217,6 +230,7 @@ public final class ServerStream {
     }
     Data data = new Data(chunks, last, delivery);
     if (!maySendNow(data.remainingBytes)) {
+      queuedBytes += data.remainingBytes;
       enqueue(data);
       return;
     }
@@ -230,8 +244,12 @@ public final class ServerStream {
     return queue == null && bytes <= room(OUT_OF_TURN_BYTES) && connection.writable();
   }
 
-  /** Whether something that was written still waits for the client. */
+  /** Whether the owner should wait for {@link Listener#onDrain} before it writes more. */
   public boolean full() {
+    return waits() && (queuedBytes > room(FULL_BYTES) || !connection.writable());
+  }
+
+  boolean waits() {
     return queue != null;
   }
 
@@ -278,6 +296,7 @@ public final class ServerStream {
         }
         return;
       }
+      queuedBytes -= length;
       sendFrame(data, length);
       if (data.remainingBytes == 0) {
         waiting.removeFirst();
@@ -294,7 +313,7 @@ public final class ServerStream {
       connection.requestTurn(this);
     } else {
       queue = null;
-      if (listener != null) {
+      if (listener != null && !responseEnded) {
         listener.onDrain();
       }
     }
@@ -329,11 +348,18 @@ public final class ServerStream {
 
   // The end
 
+  /**
+   * The stream stays open for the rest of the request. A reset would be legal, but some clients and
+   * proxies then drop the response.
+   */
   private void endResponse() {
-    if (requestEnded) {
+    responseEnded = true;
+    closeIfEnded();
+  }
+
+  private void closeIfEnded() {
+    if (requestEnded && responseEnded && !closed) {
       close();
-    } else {
-      reset(Http2Error.NO_ERROR.code()); // the rest of the request is not needed (section 8.1)
     }
   }
 
@@ -366,6 +392,9 @@ public final class ServerStream {
           data.delivery.done(false);
         }
       }
+    }
+    if (listener != null) {
+      listener.onClose();
     }
   }
 }

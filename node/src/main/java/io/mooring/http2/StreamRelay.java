@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stream has the same id on both sides. Window updates travel from end to end, so the relay
  * holds at most one window of a stream. It never acknowledges the settings of the backend, which
- * therefore keeps the default window.
+ * therefore keeps the default window of streams.
  *
  * <p>Frames cross in a task of their own, because neither side expects a frame while it writes one.
  */
 public final class StreamRelay extends ChannelOutboundHandlerAdapter {
-  /** The window of the connection to the backend, in both directions. It is never the limit. */
-  public static final int BACKEND_WINDOW_BYTES = 1 << 30;
+  /** Headers that one exchange passes on. A client can send 16 KiB of them in a few bytes. */
+  private static final int MAX_HEADER_BYTES = 4 << 20;
 
   /** Small, because the backend counts what the relay holds as sent, so no budget covers it. */
   private static final int RESPONSE_WINDOW_BYTES = 4 << 10;
@@ -58,6 +58,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
 
   private @Nullable ByteBuf fromBackend;
   private boolean scheduled;
+  private int headerBytes;
 
   @Override
   public void handlerAdded(ChannelHandlerContext added) {
@@ -67,30 +68,39 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     // The backend has read the first settings of the real client. These replace them.
     toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
     toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
-    toBackend.windowUpdate(0, BACKEND_WINDOW_BYTES);
   }
 
   /** Lets the backend serve a new stream. */
   public void relay(ServerStream stream, Http2Headers headers) {
+    if (headerBytes > MAX_HEADER_BYTES) {
+      stream.reset(Http2Error.REFUSED_STREAM.code());
+      return;
+    }
+    HeaderBlock block = HeaderBlock.of(headers);
+    headerBytes += block.bytes.length;
     int id = stream.id();
     boolean hasBody = !stream.requestEnded();
     streams.put(id, stream);
-    toBackend.headers(id, HeaderBlock.of(headers), !hasBody);
+    toBackend.headers(id, block, !hasBody);
     stream.widenWindow(DEFAULT_WINDOW_SIZE);
     stream.listen(
         new ServerStream.Listener() {
           @Override
           public void onData(ByteBuf data, boolean last) {
-            if (hasBody && streams.containsKey(id)) {
+            if (hasBody) {
+              stream.handOver(data.readableBytes());
               toBackend.data(id, data.readableBytes(), last).writeBytes(data);
             }
           }
 
           @Override
           public void onReset() {
-            if (streams.remove(id) != null) {
-              toBackend.reset(id, Http2Error.CANCEL.code());
-            }
+            toBackend.reset(id, Http2Error.CANCEL.code());
+          }
+
+          @Override
+          public void onClose() {
+            streams.remove(id);
           }
         });
   }
@@ -123,6 +133,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
 
   private void exchange() {
     scheduled = false;
+    headerBytes = 0;
     readResponses();
     ByteBuf frames = toBackend.take();
     if (frames != null && context.channel().isActive()) {
@@ -157,7 +168,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     @Override
     public void onHeadersRead(
         ChannelHandlerContext unused, int id, Http2Headers headers, int padding, boolean last) {
-      ServerStream stream = stream(id, last);
+      ServerStream stream = streams.get(id);
       if (stream != null) {
         stream.writeHeaders(HeaderBlock.of(headers), last);
       }
@@ -183,13 +194,13 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
       if (bytes > 0) {
         toBackend.windowUpdate(0, bytes);
       }
-      ServerStream stream = stream(id, last);
+      ServerStream stream = streams.get(id);
       if (stream != null) {
         stream.writeData(
             List.of(ByteBuffer.wrap(ByteBufUtil.getBytes(data))),
             last,
             written -> {
-              if (written && bytes > 0 && streams.containsKey(id)) {
+              if (written && bytes > 0 && !last) {
                 toBackend.windowUpdate(id, bytes);
               }
             });
@@ -197,26 +208,19 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
       return bytes;
     }
 
-    /** Finds a stream. With the last frame of its response, the backend's part in it ends. */
-    private @Nullable ServerStream stream(int id, boolean last) {
-      ServerStream stream = last ? streams.remove(id) : streams.get(id);
-      if (last && stream != null && !stream.requestEnded()) {
-        toBackend.reset(id, Http2Error.NO_ERROR.code());
-      }
-      return stream;
-    }
-
     @Override
     public void onWindowUpdateRead(ChannelHandlerContext unused, int id, int bytes) {
       ServerStream stream = streams.get(id);
       if (stream != null) {
-        stream.consumed(bytes);
+        stream.giveWindow(bytes);
+      } else if (id == 0) {
+        connection.extendWindow(bytes);
       }
     }
 
     @Override
     public void onRstStreamRead(ChannelHandlerContext unused, int id, long errorCode) {
-      ServerStream stream = streams.remove(id);
+      ServerStream stream = streams.get(id);
       if (stream != null) {
         stream.reset(errorCode);
       }
