@@ -123,7 +123,7 @@ public final class BenchCommand {
       each +=
           switch (workload) {
             case "size" -> SizeBench.SETTLE_MS / 1_000.0;
-            case "restart" -> options.rounds() * (options.seconds() + START_SECONDS);
+            case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
             case "registry" -> options.rounds() * RegistryBench.DAY_SECONDS;
             case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
             case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);

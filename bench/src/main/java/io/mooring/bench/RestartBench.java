@@ -34,6 +34,8 @@ final class RestartBench implements Workload {
             "from the new start behind kill -9 to the first answered put",
             Unit.MICROSECONDS,
             false);
+    Metric rested =
+        new Metric("The same at rest", "killed again some seconds later", Unit.MICROSECONDS, false);
     for (int round = 0; round < options.rounds(); round++) {
       for (Subject subject : subjects) {
         Target target = subject.target;
@@ -42,7 +44,10 @@ final class RestartBench implements Workload {
               "restart %d of %d, %s".formatted(round + 1, options.rounds(), target.name()));
           subject.put(options.seconds(), Load.Progress.NONE);
           killed.add(target.name(), restart(subject) / 1_000.0);
+          Subject.pause(SizeBench.SETTLE_MS);
+          rested.add(target.name(), restart(subject) / 1_000.0);
           subject.awaitReturn();
+          Subject.awaitRest(subjects);
         }
       }
     }
@@ -51,7 +56,7 @@ final class RestartBench implements Workload {
         ("Every member was killed right behind %d s of puts. The store has %,d keys with values of"
                 + " %,d bytes.")
             .formatted(options.seconds(), options.keys(), options.valueBytes()),
-        List.of(killed),
+        List.of(killed, rested),
         List.of(),
         Map.of(),
         0,

@@ -3,11 +3,13 @@ package io.mooring.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +61,60 @@ class BenchIT {
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
     assertThat(pages).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("long")
+  void killsAndRestartsMembersAndGoesOn() {
+    try (ServerProcess bench =
+        bench(
+            "cold",
+            "failover",
+            "catch-up",
+            "get",
+            "--members=3",
+            "--keys=100",
+            "--clients=4",
+            "--behind=100",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1")) {
+      for (String step : List.of("cold start 1 of 1", "failover 1 of 1", "catch-up 1 of 1")) {
+        bench.awaitOutput(step);
+      }
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("First ten seconds +[1-9]")
+          .containsPattern("Without writes +[1-9]")
+          .containsPattern("Events to the watcher +[1-9]")
+          .doesNotContain("wrong answer");
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("long")
+  void drawsAGrowthCurve() throws IOException {
+    Path markdown = pages.resolve("a.md");
+    try (ServerProcess bench =
+        bench(
+            "range-10-counted",
+            "--keys=100,1000",
+            "--versions=2",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1",
+            "--markdown=" + markdown)) {
+      bench.awaitOutput("Report: ");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+    }
+    assertThat(markdown)
+        .content(StandardCharsets.UTF_8)
+        .contains("## range-10-counted by keys", "| 100 | ", "| 1,000 | ")
+        .doesNotContain("failed");
+    assertThat(Files.readString(pages.resolve("a.html"))).contains("data-metric=\"Throughput\"");
+    assertThat(data).isEmptyDirectory();
   }
 
   @Test

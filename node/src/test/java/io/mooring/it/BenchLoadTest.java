@@ -69,6 +69,7 @@ class BenchLoadTest {
         "range-1200",
         "range-1200-paged",
         "range-1200-streamed",
+        "range-10-counted",
         "txn",
         "delete",
         "lease",
