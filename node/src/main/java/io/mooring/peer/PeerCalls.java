@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Single requests to other members. They use connections of their own, so that they never wait
- * behind Raft messages, nor these behind them. Confined to the peer loop.
+ * behind Raft messages, nor these behind them. Confined to the event loop that asks.
  */
 final class PeerCalls {
 

@@ -49,7 +49,10 @@ public final class PeerNetwork {
   private final Mailbox<List<Message>> outgoing;
   private final PeerWarnings warnings;
   private final PeerEndpoint endpoint;
-  private final PeerCalls calls;
+
+  /** For each loop that has asked another member. Renewals of leases thus avoid the raft thread. */
+  private final Map<Loop, PeerCalls> calls = new ConcurrentHashMap<>();
+
   private final SnapshotSender snapshots;
 
   /** Changed on the peer loop only; read by any thread. */
@@ -62,7 +65,7 @@ public final class PeerNetwork {
   private final Map<Long, List<URI>> guests = new HashMap<>();
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
-  private boolean closed;
+  private volatile boolean closed;
 
   /**
    * Creates a network without any links.
@@ -85,7 +88,6 @@ public final class PeerNetwork {
     this.random = new Random(seed);
     this.outgoing = new Mailbox<>(loop, MAILBOX_BATCHES, this::deliver);
     this.warnings = new PeerWarnings(loop);
-    this.calls = new PeerCalls(loop, self, newClient());
     this.snapshots = new SnapshotSender(this);
     this.endpoint = new PeerEndpoint(this, requests);
   }
@@ -141,23 +143,29 @@ public final class PeerNetwork {
   /**
    * Sends a member a request that only the leader can answer. Any thread.
    *
-   * @param caller loop on which the future completes
+   * @param caller event loop that sends the request, and on which the future completes
    * @param ask the request, without its greeting
    * @return fails when the member is unknown, refuses this one, or does not respond in time
    */
   public Future<LeaderAnswer> ask(Loop caller, long memberId, LeaderAsk ask, long timeoutNs) {
     Promise<LeaderAnswer> answer = caller.promise();
-    loop.execute(
+    caller.execute(
         () -> {
           List<URI> urls = addresses.urls().get(memberId);
           Future<LeaderAnswer> asked =
               urls == null || closed
                   ? Future.failedFuture(
                       new PeerUnavailableException("no address of member " + name(memberId)))
-                  : calls.ask(memberId, urls, ask, timeoutNs);
+                  : calls
+                      .computeIfAbsent(caller, this::newCalls)
+                      .ask(memberId, urls, ask, timeoutNs);
           asked.onComplete(answer);
         });
     return answer.future();
+  }
+
+  private PeerCalls newCalls(Loop caller) {
+    return new PeerCalls(caller, self, newClient(new PeerWarnings(caller)));
   }
 
   /**
@@ -178,7 +186,7 @@ public final class PeerNetwork {
           closed = true;
           links.values().forEach(PeerLink::close);
           links.clear();
-          calls.close();
+          calls.forEach((caller, own) -> caller.execute(own::close));
           snapshots.close();
           done.complete();
         });
@@ -289,10 +297,14 @@ public final class PeerNetwork {
   }
 
   PeerClient newClient() {
+    return newClient(warnings);
+  }
+
+  private PeerClient newClient(PeerWarnings ofItsLoop) {
     return new PeerClient(
         loop.context().owner(),
         self.tls(),
-        warnings,
+        ofItsLoop,
         config.maxFrameBytes(),
         config.connectTimeoutNs());
   }

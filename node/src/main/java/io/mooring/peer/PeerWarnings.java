@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs warnings that other processes cause. A refused member connects again several times a second,
- * for as long as it runs, so the same text is logged only once in five minutes. Confined to the
- * peer loop.
+ * for as long as it runs, so the same text is logged only once in five minutes. Confined to one
+ * loop.
  */
 final class PeerWarnings {
 

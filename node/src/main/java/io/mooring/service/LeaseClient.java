@@ -7,6 +7,8 @@ import io.vertx.core.Promise;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the Lease service access to the deadlines of leases, which only the leader keeps: those of
@@ -14,7 +16,8 @@ import java.util.List;
  *
  * <p>Clients renew each lease several times during its TTL, tens of thousands of times a second in
  * a large cluster. All renewals that arrive in one turn of the client loop, on whatever streams,
- * therefore travel as one message.
+ * therefore travel as one message. While a message to another member is under way, the next one
+ * waits for its answer, so a leader gets few messages however many renewals there are.
  *
  * <p>One for each client loop, and confined to it.
  */
@@ -23,11 +26,16 @@ public final class LeaseClient {
   /** Renewals in one message. The leader serves a message at once, while others wait. */
   private static final int MAX_RENEWALS = 1_000;
 
+  /** The longest that renewals wait for an earlier message, whose leader may have died. */
+  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final Loop loop;
   private final LeaderRouter leaderRouter;
   private final LeaseExpiry local;
   private LongArrayList renewals = new LongArrayList();
   private List<Promise<Long>> renewing = new ArrayList<>();
+  private int messagesInFlight;
+  private Loop.@Nullable Timer gathering;
 
   /** Creates the client of a loop; {@code local} has the deadlines of this member. */
   public LeaseClient(Loop loop, LeaderRouter leaderRouter, LeaseExpiry local) {
@@ -45,7 +53,9 @@ public final class LeaseClient {
     Promise<Long> promise = loop.promise();
     renewals.add(leaseId);
     renewing.add(promise);
-    if (renewals.size() == 1) {
+    if (renewals.size() == 1 && messagesInFlight > 0 && !isLeader()) {
+      gathering = loop.timer(GATHER_NS, this::sendRenewals);
+    } else if (renewals.size() == 1) {
       loop.execute(this::sendRenewals);
     } else if (renewals.size() == MAX_RENEWALS) {
       sendRenewals();
@@ -57,6 +67,11 @@ public final class LeaseClient {
     if (renewals.isEmpty()) {
       return;
     }
+    if (gathering != null) {
+      gathering.cancel();
+      gathering = null;
+    }
+    messagesInFlight++;
     long[] ids = renewals.toLongArray();
     List<Promise<Long>> waiting = renewing;
     renewals = new LongArrayList(ids.length);
@@ -69,6 +84,10 @@ public final class LeaseClient {
             (leader, leaderId, timeoutNs) -> leader.renew(loop, leaderId, ids, timeoutNs))
         .onComplete(
             done -> {
+              messagesInFlight--;
+              if (gathering != null) {
+                sendRenewals();
+              }
               for (int i = 0; i < ids.length; i++) {
                 if (done.failed()) {
                   waiting.get(i).fail(done.cause());

@@ -42,7 +42,7 @@ public final class PeerCluster implements AutoCloseable {
           .with(PeerConfig::snapshotStallTimeoutNs, 1_000 * MILLISECOND)
           .build();
 
-  public final Vertx vertx = Vertx.vertx();
+  public final Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(8));
   final Answers answers = new Answers();
   private final PeerConfig config;
   private final List<Peer> members = new ArrayList<>();

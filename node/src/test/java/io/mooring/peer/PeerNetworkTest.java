@@ -7,17 +7,20 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.testing.Covers;
+import io.mooring.eventloop.VertxLoop;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
+import io.vertx.core.internal.VertxInternal;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -95,6 +98,24 @@ class PeerNetworkTest {
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
     LeaderAnswer answer = PeerCluster.await(one.network.ask(one.loop, 2, ask, SECOND_NS));
     assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
+  }
+
+  @Test
+  void aRequestToTheLeaderDoesNotNeedTheLoopOfRaft() {
+    Peer one = cluster.member(1);
+    Peer two = cluster.member(2);
+    one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
+    VertxLoop client = new VertxLoop(((VertxInternal) cluster.vertx).createEventLoopContext());
+    LeaderAsk ask =
+        LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    one.loop.execute(over::join);
+    try {
+      LeaderAnswer answer = PeerCluster.await(one.network.ask(client, 2, ask, 10 * SECOND_NS));
+      assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
+    } finally {
+      over.complete(true);
+    }
   }
 
   @Test
