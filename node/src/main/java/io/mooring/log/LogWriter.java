@@ -68,14 +68,17 @@ public final class LogWriter {
    *
    * @param index first index that this member needs; see {@link SegmentLog#truncateBefore}
    * @param heldIndex first index that other members may need
+   * @param minHeldBytes size of the newest entries that are held whatever their indexes are
    * @param maxHeldBytes size of the log above which those are deleted, too
    * @param done runs on the raft loop, with the index of the entry before the oldest one left
    */
-  public void truncateBefore(long index, long heldIndex, long maxHeldBytes, LongConsumer done) {
+  public void truncateBefore(
+      long index, long heldIndex, long minHeldBytes, long maxHeldBytes, LongConsumer done) {
     logLoop.execute(
         () -> {
           long heldBytes = diskFull.getAsBoolean() ? 0 : maxHeldBytes;
-          log.truncateBefore(Math.min(index, log.held(heldIndex, heldBytes)));
+          long wantedIndex = Math.min(heldIndex, log.held(0, minHeldBytes));
+          log.truncateBefore(Math.min(index, log.held(wantedIndex, heldBytes)));
           long previous = log.previous().index();
           raftLoop.execute(() -> done.accept(previous));
         });

@@ -577,9 +577,12 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void truncateLog(long index, long heldIndex) {
+    // A follower does not know what the others lack, and may be their next leader.
+    boolean alone = core().configuration().members().size() == 1;
     log.truncateBefore(
         index,
         heldIndex,
+        alone ? 0 : config.core().limits().retainedBytes(),
         config.maxHeldLogBytes(),
         previous ->
             guarded(

@@ -192,6 +192,17 @@ class SegmentLogTest {
     assertThat(h.log.meter().lacksSpace()).isFalse();
   }
 
+  @Test
+  void theNewestBytesAreHeldAlthoughNoMemberIsKnownToLackThem() {
+    LogFixture h = new LogFixture(18).create().fill(200);
+    SimScheduler.SimLoop loop = h.scheduler.loop("writer");
+    int before = h.segmentNames().size();
+    int last = h.entries.size();
+    new LogWriter(loop, loop, h.log).truncateBefore(last, last, 1 << 20, 1 << 20, previous -> {});
+    h.scheduler.runReady();
+    assertThat(h.segmentNames()).hasSize(before).hasSizeGreaterThan(1);
+  }
+
   /** Entries that only other members may need are worth less than a write that finds room. */
   @Test
   void aFullDiskGetsBackWhatIsHeldForOthers() {
@@ -200,11 +211,11 @@ class SegmentLogTest {
     AtomicBoolean diskFull = new AtomicBoolean();
     LogWriter writer = new LogWriter(loop, loop, h.log, diskFull::get);
     int before = h.segmentNames().size();
-    writer.truncateBefore(h.entries.size(), 1, 1 << 20, previous -> {});
+    writer.truncateBefore(h.entries.size(), 1, 0, 1 << 20, previous -> {});
     h.scheduler.runReady();
     assertThat(h.segmentNames()).hasSize(before);
     diskFull.set(true);
-    writer.truncateBefore(h.entries.size(), 1, 1 << 20, previous -> {});
+    writer.truncateBefore(h.entries.size(), 1, 0, 1 << 20, previous -> {});
     h.scheduler.runReady();
     assertThat(h.segmentNames()).hasSize(1);
   }

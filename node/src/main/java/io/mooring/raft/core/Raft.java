@@ -266,9 +266,14 @@ public final class Raft {
     if (configuration.members().size() == 1) {
       return 0;
     }
-    return role instanceof Leader leader && leader.isSendingSnapshot()
-        ? limits().retainedDuringSnapshotBytes()
-        : limits().retainedBytes();
+    if (role instanceof Leader leader && leader.isSendingSnapshot()) {
+      return limits().retainedDuringSnapshotBytes();
+    }
+    return readsFromDisk() ? limits().retainedBesideDiskBytes() : limits().retainedBytes();
+  }
+
+  private boolean readsFromDisk() {
+    return logBaseIndex != Long.MAX_VALUE;
   }
 
   /**
@@ -306,7 +311,9 @@ public final class Raft {
     Check.that(last.term() <= hardState.term(), "snapshot of a term above ours (R6)", last.term());
     output.endInstall(snapshot);
     log.restart(last);
-    logBaseIndex = last.index();
+    if (readsFromDisk()) {
+      logBaseIndex = last.index();
+    }
     reconfigure(snapshot.configuration());
     if (role instanceof Follower follower) {
       follower.installEnded();

@@ -14,7 +14,8 @@ import io.mooring.base.Limits;
  * @param maxApplyingBytes entries handed out to apply and not applied; a single entry may exceed it
  * @param maxBacklogBytes entries committed and not applied; above it a leader refuses proposals,
  *     and a follower drops appends, so that its leader waits
- * @param retainedBytes applied entries kept in memory for members that are behind
+ * @param retainedBytes applied entries kept for members that are behind; all in memory, unless they
+ *     can be read from the disk
  * @param maxMessageBytes entries in one message; a single entry may exceed it
  * @param maxInflightBytes entries sent to one member and not acknowledged
  * @param maxInflightMessages the same, in messages
@@ -58,6 +59,13 @@ public record RaftLimits(
   /** Applied entries kept in memory while a snapshot is sent. */
   public long retainedDuringSnapshotBytes() {
     return retainedBytes * SNAPSHOT_RETENTION_FACTOR;
+  }
+
+  /**
+   * Applied entries kept in memory if the disk has the rest. The garbage collector must copy them.
+   */
+  long retainedBesideDiskBytes() {
+    return retainedBytes / 32;
   }
 
   /**
