@@ -71,7 +71,7 @@ final class CatchUpBench implements Workload {
     warnings.addAll(warmUp.warnings());
     return new Section(
         "catch-up",
-        "%,d clients put values of %,d bytes, and a watcher of all keys begins %,d revisions back.%s"
+        "%,d clients put values of %,d bytes, and a watcher begins %,d revisions back.%s"
             .formatted(
                 options.clients(),
                 options.valueBytes(),

@@ -63,7 +63,7 @@ final class ColdBench implements Workload {
     }
     return new Section(
         "cold",
-        "Members that have just started on empty directories get puts of %,d bytes from %,d clients.%s"
+        "New members on empty directories get puts of %,d bytes from %,d clients.%s"
             .formatted(
                 options.valueBytes(),
                 options.clients(),

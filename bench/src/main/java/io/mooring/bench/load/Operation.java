@@ -84,8 +84,9 @@ interface Operation {
               "unknown operation "
                   + name
                   + "; there are put, get, get-serializable, range-N, range-N-paged,"
-                  + " range-N-streamed, range-N-counted, txn, delete, lease, renew and renew-each, and the loads"
-                  + " watch, catch-up, registry, cold, failover, restart and size, which cannot be part of a mix");
+                  + " range-N-streamed, range-N-counted, txn, delete, lease, renew and"
+                  + " renew-each, and the loads watch, catch-up, registry, cold, failover,"
+                  + " restart and size, which cannot be part of a mix");
     };
   }
 }
