@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Loads a stream into an empty engine, in batches of limited size. All batches but the last commit
  * with applied index 0, so a half-loaded store is never mistaken for a complete one.
+ *
+ * <p>The changes of one main revision stay in one batch, as they did when they were applied: the
+ * disk engines store whole revisions only.
  */
 final class EngineLoader implements TransferSink {
 
@@ -20,6 +23,7 @@ final class EngineLoader implements TransferSink {
   private long batchBytes;
   private long compactRevision = -1;
   private long newestMain = 1;
+  private long lastChangeMain;
 
   EngineLoader(MvccEngine engine) {
     if (!engine.state().equals(EngineState.EMPTY)) {
@@ -48,14 +52,12 @@ final class EngineLoader implements TransferSink {
   @Override
   public void put(
       Revision at, byte[] key, long create, long version, long leaseId, byte[] payload) {
-    batchFor(key.length + payload.length).put(at, key, create, version, leaseId, payload);
-    newestMain = Math.max(newestMain, at.main());
+    batchFor(at, key.length + payload.length).put(at, key, create, version, leaseId, payload);
   }
 
   @Override
   public void tombstone(Revision at, byte[] key) {
-    batchFor(key.length).delete(at, key);
-    newestMain = Math.max(newestMain, at.main());
+    batchFor(at, key.length).delete(at, key);
   }
 
   @Override
@@ -82,11 +84,22 @@ final class EngineLoader implements TransferSink {
     }
   }
 
+  private WriteBatch batchFor(Revision change, long bytes) {
+    WriteBatch open = change.main() == lastChangeMain ? currentBatch(bytes) : batchFor(bytes);
+    lastChangeMain = change.main();
+    newestMain = Math.max(newestMain, lastChangeMain);
+    return open;
+  }
+
   private WriteBatch batchFor(long bytes) {
     if (batch != null && batchBytes > BATCH_BYTES) {
       batch.commit(0, 0, newestMain, compactRevision);
       batch = null;
     }
+    return currentBatch(bytes);
+  }
+
+  private WriteBatch currentBatch(long bytes) {
     if (batch == null) {
       batch = engine.begin();
       batchBytes = 0;

@@ -73,6 +73,20 @@ abstract class TransferCases extends ConcurrencyCases {
   }
 
   @Test
+  void aLargeStoreOfTransactionsIsLoaded() throws IOException {
+    for (int revision = 0; revision < 3; revision++) {
+      store.next();
+      for (int i = 0; i < 300; i++) {
+        store.put(bytes("key" + i), 0, new byte[10_000]);
+      }
+      store.commit();
+    }
+    MvccEngine loaded = open(newDirectory());
+    read(write(64 << 10), loaded);
+    assertThat(contentDigest(loaded)).isEqualTo(contentDigest(engine()));
+  }
+
+  @Test
   void aTransferContinuesWithNewSnapshotsUnderAPin() throws IOException {
     writeRandomly(new Random(59), 300);
     store.commit(store.revision() - 50);
