@@ -213,9 +213,9 @@ public final class OrderedEngine implements MvccEngine {
     if (!changes.isEmpty()) {
       lastChangeMain = changes.get(changes.size() - 1).main;
     }
-    lastBatchRows = changes.size();
     writtenBytes = committed.writtenBytes();
     Backlog.PendingCommit pending = committed.pending(++sequence, next.state());
+    lastBatchRows = changes.size() + pending.seeds().length;
     writerOverlay = next.overlay();
     if (pending.seeds().length == 0) {
       heap = next;

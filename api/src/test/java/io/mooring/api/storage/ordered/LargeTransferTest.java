@@ -1,0 +1,48 @@
+package io.mooring.api.storage.ordered;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.WriteBatch;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** The memory and the work that one step of a transfer takes do not grow with the store. */
+class LargeTransferTest {
+
+  private static final byte[] PAYLOAD = {1};
+
+  private static OrderedEngine open() {
+    EngineConfig config =
+        EngineConfig.of(
+            Path.of("transfer"),
+            cause -> {
+              throw cause;
+            },
+            new PinRegistry());
+    return OrderedEngine.openWithoutThread(
+        "heap", config, OrderedProfile.eager(1 << 20), new HeapStore(new HeapStore.Disk(), true));
+  }
+
+  private static byte[] key(int number) {
+    return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+  }
+
+  @Test
+  void loadedKeysLeaveTheHeap() {
+    int batchKeys = 5_000;
+    try (OrderedEngine engine = open()) {
+      for (int first = 0; first < 5 * batchKeys; first += batchKeys) {
+        WriteBatch batch = engine.begin();
+        for (int i = first; i < first + batchKeys; i++) {
+          batch.seed(new Revision(2, i), key(i), 2, 1, 0, PAYLOAD);
+        }
+        batch.commit(0, 0, 3, 3);
+        assertThat(engine.writerOverlay().size()).isEqualTo(batchKeys);
+      }
+    }
+  }
+}
