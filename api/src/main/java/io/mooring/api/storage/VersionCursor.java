@@ -18,6 +18,25 @@ public interface VersionCursor extends AutoCloseable {
    */
   boolean next();
 
+  /** Where a {@link #step} has led. */
+  enum Step {
+    /** To a version. */
+    VERSION,
+    /** To a key that did not exist at the cursor's revision; only {@link #key} is valid. */
+    ABSENT,
+    /** To the end. */
+    END
+  }
+
+  /**
+   * Moves like {@link #next}, but may stop at a key without a version. At an old revision, {@code
+   * next} may pass millions of newer keys on the disk in one call; with this method the caller can
+   * pause between them.
+   */
+  default Step step() {
+    return next() ? Step.VERSION : Step.END;
+  }
+
   /** The user key. */
   ByteBuffer key();
 

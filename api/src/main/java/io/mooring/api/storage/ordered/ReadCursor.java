@@ -43,6 +43,11 @@ abstract class ReadCursor implements ChangeCursor {
    */
   abstract boolean advance();
 
+  /** Like {@link #advance}, but stops at each key. */
+  Step advanceOneKey() {
+    return advance() ? Step.VERSION : Step.END;
+  }
+
   /** Closes the store cursors. Called once. */
   abstract void release();
 
@@ -57,6 +62,19 @@ abstract class ReadCursor implements ChangeCursor {
     try {
       reads.view(); // throws once the snapshot is closed
       return advance();
+    } catch (EngineException e) {
+      throw engine.reportFault(e);
+    }
+  }
+
+  @Override
+  public final Step step() {
+    if (closed) {
+      return Step.END;
+    }
+    try {
+      reads.view();
+      return advanceOneKey();
     } catch (EngineException e) {
       throw engine.reportFault(e);
     }
@@ -157,22 +175,37 @@ abstract class ReadCursor implements ChangeCursor {
 
     @Override
     boolean advance() {
-      while (step()) {
-        if (slot.main <= atRevision) {
-          if (!slot.tombstone()) {
-            return true;
-          }
-        } else if (reads.resolve(keyBytes(), atRevision, slot)) {
-          // The caller may read the payload after other reads of the same snapshot.
-          slot.detach(reads.codec);
+      while (showNextKey()) {
+        if (showVersion()) {
           return true;
         }
       }
       return false;
     }
 
+    @Override
+    Step advanceOneKey() {
+      if (!showNextKey()) {
+        return Step.END;
+      }
+      return showVersion() ? Step.VERSION : Step.ABSENT;
+    }
+
+    /** Moves the slot back to the cursor's revision; returns whether the key existed then. */
+    private boolean showVersion() {
+      if (slot.main <= atRevision) {
+        return !slot.tombstone();
+      }
+      if (!reads.resolve(keyBytes(), atRevision, slot)) {
+        return false;
+      }
+      // The caller may read the payload after other reads of the same snapshot.
+      slot.detach(reads.codec);
+      return true;
+    }
+
     /** Puts the newest change of the next key into the slot. */
-    private boolean step() {
+    private boolean showNextKey() {
       StoredRows stored = lowestStored();
       Row row = overlayRow;
       if (row == null) {

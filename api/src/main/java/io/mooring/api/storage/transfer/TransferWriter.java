@@ -2,10 +2,12 @@ package io.mooring.api.storage.transfer;
 
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.storage.VersionCursor.Step;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -23,6 +25,9 @@ public final class TransferWriter implements AutoCloseable {
 
   private static final byte[] FIRST = {};
   private static final Table[] TABLES = Table.values();
+
+  /** Keys that one chunk may pass in search of seeds; this takes some milliseconds. */
+  private static final int MAX_SKIPPED_KEYS = 4_096;
 
   private enum Phase {
     HEADER,
@@ -58,11 +63,12 @@ public final class TransferWriter implements AutoCloseable {
 
   // Position of the writer. A record that did not fit into the last chunk stays under its cursor.
   private boolean waiting;
+  private int skippedKeys;
   private int tableIndex;
   private @Nullable TableCursor rows;
   private @Nullable VersionCursor seeds;
   private @Nullable ChangeCursor changes;
-  private byte @Nullable [] lastSeed;
+  private byte @Nullable [] lastKey;
   private long lastMain = -1;
   private int lastSub;
 
@@ -91,7 +97,8 @@ public final class TransferWriter implements AutoCloseable {
   }
 
   /**
-   * The next chunk of the stream.
+   * The next chunk of the stream. Its cost is limited: a chunk ends early, even without a record,
+   * where many keys in a row are newer than the compact revision.
    *
    * @param maxBytes limit of the chunk size; a single longer record still makes a chunk
    * @return a new array, or null after the last chunk
@@ -105,6 +112,7 @@ public final class TransferWriter implements AutoCloseable {
       return TransferFormat.header(digest != null);
     }
     used = TransferFormat.CHUNK_FRONT_BYTES;
+    skippedKeys = 0;
     int limit = maxBytes - TransferFormat.CHUNK_OVERHEAD_BYTES;
     while (phase != Phase.DONE && (waiting || advance())) {
       int bytes = recordBytes();
@@ -151,7 +159,11 @@ public final class TransferWriter implements AutoCloseable {
     closeCursors();
   }
 
-  /** Moves to the next record, into the next phase when necessary. */
+  /**
+   * Moves to the next record, into the next phase when necessary.
+   *
+   * @return false when the chunk must end
+   */
   private boolean advance() {
     while (true) {
       boolean found =
@@ -162,7 +174,7 @@ public final class TransferWriter implements AutoCloseable {
             case CHANGES -> nextChange();
             case HEADER, DONE -> false;
           };
-      if (found || phase == Phase.DONE) {
+      if (found || phase == Phase.DONE || skippedKeys == MAX_SKIPPED_KEYS) {
         return found;
       }
       closeCursors();
@@ -191,13 +203,17 @@ public final class TransferWriter implements AutoCloseable {
       return false;
     }
     if (seeds == null) {
-      byte[] last = lastSeed;
+      byte[] last = lastKey;
       byte[] from = last == null ? FIRST : Arrays.copyOf(last, last.length + 1);
       seeds = snapshot.range(from, null, compact);
     }
-    while (seeds.next()) {
-      if (seeds.modRevision() < compact) {
+    for (Step step = seeds.step(); step != Step.END; step = seeds.step()) {
+      if (step == Step.VERSION && seeds.modRevision() < compact) {
         return true;
+      }
+      if (++skippedKeys == MAX_SKIPPED_KEYS) {
+        lastKey = bytesOf(seeds.key());
+        break;
       }
     }
     return false;
@@ -205,15 +221,13 @@ public final class TransferWriter implements AutoCloseable {
 
   private boolean nextChange() {
     if (changes == null) {
-      long from = Math.max(Math.max(1, state.compactRevision()), lastMain);
+      Revision from =
+          lastMain < 0
+              ? new Revision(Math.max(1, state.compactRevision()), 0)
+              : new Revision(lastMain, lastSub + 1);
       changes = snapshot.changes(from, state.revision());
     }
-    while (changes.next()) {
-      if (changes.modRevision() > lastMain || changes.modSub() > lastSub) {
-        return true;
-      }
-    }
-    return false;
+    return changes.next();
   }
 
   private int recordBytes() {
@@ -253,7 +267,7 @@ public final class TransferWriter implements AutoCloseable {
       }
       case SEEDS -> {
         writeVersion(into, TransferFormat.SEED, seeds());
-        lastSeed = bytesOf(seeds().key());
+        lastKey = bytesOf(seeds().key());
       }
       case CHANGES -> {
         writeChange(into, changes());

@@ -87,6 +87,33 @@ abstract class TransferCases extends ConcurrencyCases {
   }
 
   @Test
+  void noChunkWalksAllKeysOnTheDisk() throws IOException {
+    store.put("a", "old").put("z", "old").put("at", "compaction");
+    long compactRevision = store.revision();
+    store.next();
+    for (int i = 0; i < 10_000; i++) {
+      store.put(bytes("newer" + i), 0, bytes("v"));
+    }
+    store.commit(compactRevision);
+    engine().sync();
+    List<byte[]> stream = new ArrayList<>();
+    try (Snapshot snapshot = engine().snapshot();
+        TransferWriter writer = new TransferWriter(snapshot)) {
+      byte[] chunk;
+      while ((chunk = writer.nextChunk(Integer.MAX_VALUE)) != null) {
+        stream.add(chunk);
+        if (writer.canContinue()) {
+          writer.continueOn(snapshot);
+        }
+      }
+    }
+    assertThat(stream).hasSize(engine().heapResident() ? 2 : 4);
+    MvccEngine loaded = open(newDirectory());
+    read(stream, loaded);
+    assertThat(contentDigest(loaded)).isEqualTo(contentDigest(engine()));
+  }
+
+  @Test
   void aTransferContinuesWithNewSnapshotsUnderAPin() throws IOException {
     writeRandomly(new Random(59), 300);
     store.commit(store.revision() - 50);
