@@ -80,7 +80,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
             request
                 .last()
                 .onSuccess(
-                    asked -> PeerGrpc.finish(() -> request.response().end(requests.describe()))));
+                    asked -> PeerGrpc.respond(() -> request.response().end(requests.describe()))));
     server.callHandler(PeerGrpc.askServer(), this::ask);
   }
 
@@ -118,7 +118,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   private static void respond(
       GrpcServerRequest<LeaderAsk, LeaderAnswer> request, AsyncResult<LeaderAnswer> answer) {
-    PeerGrpc.finish(
+    PeerGrpc.respond(
         () ->
             answer.succeeded()
                 ? request.response().end(answer.result())

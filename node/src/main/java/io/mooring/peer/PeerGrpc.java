@@ -46,12 +46,12 @@ final class PeerGrpc {
   }
 
   /**
-   * Sends the last response of a call, unless its caller has left or has broken the protocol.
-   * Vert.x has ended such a call already, and tells that by an exception.
+   * Sends a response of a call, unless its caller has left or has broken the protocol. Vert.x has
+   * ended such a call already, and tells that by an exception.
    *
-   * @param response ends the call
+   * @param response writes the response
    */
-  static void finish(Supplier<Future<Void>> response) {
+  static void respond(Supplier<Future<Void>> response) {
     try {
       response.get().onFailure(e -> LOG.debug("a response was not sent: {}", e.getMessage()));
     } catch (IllegalStateException ended) {

@@ -81,7 +81,7 @@ final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
   void senderFinished() {
     if (!isEnded()) {
       end();
-      PeerGrpc.finish(() -> request.response().end());
+      PeerGrpc.respond(() -> request.response().end());
     }
   }
 
@@ -160,7 +160,7 @@ final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
 
   private void refuse(PeerWelcome refusal) {
     end();
-    PeerGrpc.finish(() -> request.response().end(refusal));
+    PeerGrpc.respond(() -> request.response().end(refusal));
   }
 
   private void end() {

@@ -13,8 +13,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives a snapshot of another member's state: a header, then chunks. It requests a chunk only
- * when the one before is stored, so that a slow disk slows the sender down instead of filling the
- * heap. Confined to the peer loop.
+ * when the one before is loaded, so that a slow disk slows the sender down instead of filling the
+ * heap. It acknowledges each chunk but the last, see {@link ChunkWindow}. Confined to the peer
+ * loop.
  */
 final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswer> {
 
@@ -31,6 +32,8 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   private long memberId;
 
   private long startedNs;
+  private boolean acknowledges;
+  private long loadedChunks;
   private boolean complete;
 
   SnapshotReceiver(
@@ -77,15 +80,29 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
       refuse(Refusal.MALFORMED, "the header describes no snapshot for this member");
       return;
     }
-    arriving = sink.begin(loop, snapshot, header.getLeastBytes());
+    acknowledges = header.getTransferId() != 0;
+    loadedChunks = header.getFirstChunk();
+    arriving =
+        sink.begin(
+            loop,
+            new SnapshotSink.Header(
+                snapshot, header.getLeastBytes(), header.getTransferId(), loadedChunks));
     if (arriving == null) {
-      refuse(Refusal.NONE, "another snapshot is being received or installed");
+      refuse(
+          Refusal.NONE,
+          loadedChunks == 0
+              ? "another snapshot is being received or installed"
+              : "the snapshot can no longer be resumed");
       return;
     }
     startedNs = loop.nowNs();
     meter = network.meter(memberId).snapshotsReceived();
     meter.started();
-    LOG.info("member {} sends its state of {}", network.name(memberId), snapshot.metadata().last());
+    LOG.info(
+        "member {} sends its state of {}, from chunk {}",
+        network.name(memberId),
+        snapshot.metadata().last(),
+        loadedChunks);
     request.fetch(1);
   }
 
@@ -99,15 +116,21 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
       meter.transferred(bytes.length);
     }
     into.chunk(bytes)
-        .onSuccess(last -> stored(into, last))
+        .onSuccess(last -> loaded(into, last))
         .onFailure(cause -> refuse(Refusal.NONE, String.valueOf(cause.getMessage())));
   }
 
-  private void stored(SnapshotSink.Arriving into, boolean last) {
+  private void loaded(SnapshotSink.Arriving into, boolean last) {
     if (isEnded()) {
       return;
     }
     complete = last;
+    loadedChunks++;
+    if (acknowledges && !last) {
+      TransferAnswer acknowledgement =
+          TransferAnswer.newBuilder().setLoadedChunks(loadedChunks).build();
+      PeerGrpc.respond(() -> request.response().write(acknowledgement));
+    }
     request.fetch(1);
     if (last) {
       into.install()
@@ -141,7 +164,10 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   void broken(String reason) {
     if (!isEnded()) {
       LOG.warn("the snapshot from member {} broke off: {}", network.name(memberId), reason);
-      abandon();
+      end(false);
+      if (arriving != null) {
+        arriving.suspend();
+      }
     }
   }
 
@@ -173,6 +199,6 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   }
 
   private void respond(TransferAnswer answer) {
-    PeerGrpc.finish(() -> request.response().end(answer));
+    PeerGrpc.respond(() -> request.response().end(answer));
   }
 }

@@ -149,29 +149,29 @@ final class SnapshotSender {
   }
 
   /**
-   * One transfer. It has a connection of its own, because heartbeats must not wait behind it, and
-   * reads one chunk ahead of what the connection takes.
+   * One transfer. It has a connection of its own, because heartbeats must not wait behind it. When
+   * the connection breaks, the transfer opens another one with each ping interval and continues at
+   * the first chunk that is not acknowledged. It gives up after the stall timeout.
    */
   private final class Transfer {
 
     private final Request request;
     private final String name;
     private final PeerMeter.SnapshotMeter meter;
-    private final PeerClient client = network.newClient();
+    private final long id = network.random().nextLong() | 1;
+    private final ChunkWindow window = new ChunkWindow();
 
-    /** Expires when the receiver no longer answers pings. */
-    private final LivenessTimer liveness =
-        new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
-
-    /** Expires when the receiver answers pings, but takes no more of the snapshot. */
+    /** Expires when the receiver takes no more of the snapshot, or cannot be reached again. */
     private final LivenessTimer progress =
         new LivenessTimer(config.snapshotStallTimeoutNs(), config.pingIntervalNs());
 
     private SnapshotSource.@Nullable Opened snapshot;
-    private @Nullable GrpcClientRequest<TransferFrame, TransferAnswer> stream;
+
+    /** Null between two connections, and after the end. */
+    private @Nullable Connection connection;
+
     private boolean reading;
-    private boolean lastChunkSent;
-    private boolean delivered;
+    private boolean lastChunkRead;
     private boolean ended;
     private long startedNs;
     private long sentBytes;
@@ -185,9 +185,7 @@ final class SnapshotSender {
     void start() {
       startedNs = loop.nowNs();
       meter.started();
-      connect(0)
-          .onFailure(cause -> fail("it cannot be reached: " + cause.getMessage()))
-          .onSuccess(this::connected);
+      tick();
     }
 
     /** Stops without reporting the end. */
@@ -198,143 +196,73 @@ final class SnapshotSender {
       }
     }
 
-    /** Connects to the first URL that accepts the connection. */
-    private Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connect(int urlIndex) {
-      List<URI> urls = request.urls;
-      Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connecting =
-          client.request(urls.get(urlIndex), PeerGrpc.transferClient());
-      return urlIndex + 1 < urls.size()
-          ? connecting.recover(cause -> connect(urlIndex + 1))
-          : connecting;
-    }
-
-    private void connected(GrpcClientRequest<TransferFrame, TransferAnswer> opened) {
+    private void tick() {
       if (ended) {
-        opened.cancel();
         return;
       }
-      stream = opened;
-      opened.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
-      opened.exceptionHandler(cause -> fail(cause.getMessage()));
-      request
+      loop.timer(config.pingIntervalNs(), this::tick);
+      Connection current = connection;
+      if ((current == null || current.isBlocked()) && progress.tick()) {
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(config.snapshotStallTimeoutNs());
+        fail("no progress for " + seconds + " s");
+      } else if (current == null) {
+        connection = new Connection();
+        connection.open();
+      } else {
+        current.ping();
+      }
+    }
+
+    /** Takes the snapshot, unless an earlier connection has done so. */
+    private Future<SnapshotSource.Opened> openSnapshot() {
+      if (snapshot != null) {
+        return Future.succeededFuture(snapshot);
+      }
+      return request
           .source
           .open(loop)
-          .onFailure(cause -> fail("reading this member's state failed: " + cause.getMessage()))
-          .onSuccess(this::sendHeader);
-      schedulePing();
-    }
-
-    private void sendHeader(SnapshotSource.Opened opened) {
-      GrpcClientRequest<TransferFrame, TransferAnswer> to = stream;
-      if (ended || to == null) {
-        opened.close();
-        return;
-      }
-      snapshot = opened;
-      LOG.info("sending the state of {} to member {}", opened.metadata().last(), name);
-      to.response()
-          .onFailure(cause -> fail(cause.getMessage()))
+          .onFailure(this::readFailed)
           .onSuccess(
-              response -> {
-                response.handler(this::answered);
-                response.exceptionHandler(cause -> fail(cause.getMessage()));
-                response.endHandler(end -> fail("it closed the stream"));
+              opened -> {
+                if (ended) {
+                  opened.close();
+                } else {
+                  snapshot = opened;
+                }
               });
-      PeerIdentity self = network.self();
-      Message message =
-          new Message.InstallSnapshot(
-              self.memberId(), request.memberId, request.term, opened.metadata());
-      TransferHeader header =
-          TransferHeader.newBuilder()
-              .setGreeting(self.greeting(request.memberId))
-              .setSnapshot(MessageCodec.encode(message))
-              .setLeastBytes(opened.leastBytes())
-              .build();
-      write(to, TransferFrame.newBuilder().setHeader(header).build());
-      // Set after the header: the first write may call this handler before its own frame is sent,
-      // and a chunk would then precede the header.
-      to.drainHandler(ready -> readNext());
-      readNext();
     }
 
     private void readNext() {
-      GrpcClientRequest<TransferFrame, TransferAnswer> to = stream;
       SnapshotSource.Opened from = snapshot;
-      if (ended || reading || lastChunkSent || to == null || from == null || to.writeQueueFull()) {
+      if (reading || from == null || window.isFull()) {
         return;
       }
       reading = true;
-      from.next()
-          .onFailure(cause -> fail("reading this member's state failed: " + cause.getMessage()))
-          .onSuccess(
-              chunk -> {
-                reading = false;
-                sendChunk(to, chunk);
-              });
+      from.next().onFailure(this::readFailed).onSuccess(this::read);
     }
 
-    private void sendChunk(
-        GrpcClientRequest<TransferFrame, TransferAnswer> to, byte @Nullable [] chunk) {
-      if (ended) {
-        return;
-      }
-      if (chunk == null) {
-        lastChunkSent = true;
-        closeSnapshot();
-        // The stream itself stays open until the answer is here. Vert.x throws at the receiver if a
-        // stream ends that is not being read, as while the receiver's disk is busy.
-        write(to, TransferFrame.newBuilder().setEnd(TransferEnd.getDefaultInstance()).build())
-            .onSuccess(written -> delivered = true);
-        return;
-      }
-      sentBytes += chunk.length;
-      meter.transferred(chunk.length);
+    private void read(byte @Nullable [] chunk) {
+      reading = false;
       progress.reset();
-      write(
-          to, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)).build());
-      readNext();
-    }
-
-    private Future<Void> write(
-        GrpcClientRequest<TransferFrame, TransferAnswer> to, TransferFrame frame) {
-      return to.write(frame).onFailure(cause -> fail(cause.getMessage()));
-    }
-
-    private void answered(TransferAnswer answer) {
-      if (answer.getInstalled() && !ended) {
-        LOG.info("member {} installed the snapshot, {} bytes", name, sentBytes);
-        end(true);
-        transferEnded(request, true);
+      if (chunk == null) {
+        lastChunkRead = true;
+        closeSnapshot();
       } else {
-        fail("it answered: " + answer.getText());
+        window.add(chunk);
+      }
+      if (connection != null) {
+        connection.sendChunks();
       }
     }
 
-    /** Pings detect a vanished receiver, as they do on a {@link PeerLink}. */
-    private void schedulePing() {
-      loop.timer(config.pingIntervalNs(), this::ping);
+    private void readFailed(Throwable cause) {
+      fail("reading this member's state failed: " + cause.getMessage());
     }
 
-    private void ping() {
-      GrpcClientRequest<TransferFrame, TransferAnswer> to = stream;
-      if (ended || to == null) {
-        return;
-      }
-      if (liveness.tick()) {
-        fail("it does not respond");
-        return;
-      }
-      // There is no limit on the time that this member reads its disk, or the receiver installs.
-      boolean blocked = lastChunkSent ? !delivered : to.writeQueueFull();
-      if (blocked && progress.tick()) {
-        fail(
-            "no progress for "
-                + TimeUnit.NANOSECONDS.toSeconds(config.snapshotStallTimeoutNs())
-                + " s");
-        return;
-      }
-      to.connection().ping(Buffer.buffer(new byte[PING_BYTES])).onSuccess(pong -> liveness.reset());
-      schedulePing();
+    private void installed() {
+      LOG.info("member {} installed the snapshot, {} bytes", name, sentBytes);
+      end(true);
+      transferEnded(request, true);
     }
 
     private void fail(@Nullable String reason) {
@@ -349,15 +277,185 @@ final class SnapshotSender {
       ended = true;
       meter.ended(installed, loop.nowNs() - startedNs);
       closeSnapshot();
-      if (stream != null) {
-        stream.connection().close();
+      if (connection != null) {
+        connection.close();
       }
-      client.close();
     }
 
     private void closeSnapshot() {
       if (snapshot != null) {
         snapshot.close();
+      }
+    }
+
+    /** One connection of the transfer, with one stream. It ignores all events once it is closed. */
+    private final class Connection {
+
+      private final PeerClient client = network.newClient();
+
+      /** Expires when the receiver no longer answers pings. */
+      private final LivenessTimer liveness =
+          new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
+
+      private @Nullable GrpcClientRequest<TransferFrame, TransferAnswer> stream;
+      private boolean headerSent;
+      private boolean endSent;
+      private boolean delivered;
+
+      void open() {
+        connect(0)
+            .onFailure(cause -> broken("it cannot be reached: " + cause.getMessage()))
+            .onSuccess(this::connected);
+      }
+
+      /** Connects to the first URL that accepts the connection. */
+      private Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connect(int urlIndex) {
+        List<URI> urls = request.urls;
+        Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connecting =
+            client.request(urls.get(urlIndex), PeerGrpc.transferClient());
+        return urlIndex + 1 < urls.size()
+            ? connecting.recover(cause -> connect(urlIndex + 1))
+            : connecting;
+      }
+
+      private void connected(GrpcClientRequest<TransferFrame, TransferAnswer> to) {
+        if (isClosed()) {
+          to.cancel();
+          return;
+        }
+        stream = to;
+        to.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
+        to.exceptionHandler(cause -> broken(cause.getMessage()));
+        openSnapshot().onSuccess(opened -> sendHeader(to, opened));
+      }
+
+      private void sendHeader(
+          GrpcClientRequest<TransferFrame, TransferAnswer> to, SnapshotSource.Opened opened) {
+        if (isClosed()) {
+          return;
+        }
+        long firstChunk = window.rewind();
+        LOG.info(
+            "sending the state of {} to member {}, from chunk {}",
+            opened.metadata().last(),
+            name,
+            firstChunk);
+        to.response()
+            .onFailure(cause -> broken(cause.getMessage()))
+            .onSuccess(
+                response -> {
+                  response.handler(this::answered);
+                  response.exceptionHandler(cause -> broken(cause.getMessage()));
+                  response.endHandler(end -> broken("it closed the stream"));
+                });
+        PeerIdentity self = network.self();
+        Message message =
+            new Message.InstallSnapshot(
+                self.memberId(), request.memberId, request.term, opened.metadata());
+        TransferHeader.Builder header =
+            TransferHeader.newBuilder()
+                .setGreeting(self.greeting(request.memberId))
+                .setSnapshot(MessageCodec.encode(message))
+                .setLeastBytes(opened.leastBytes())
+                .setTransferId(id)
+                .setFirstChunk(firstChunk);
+        write(to, TransferFrame.newBuilder().setHeader(header));
+        headerSent = true;
+        // A write may call this handler before its own frame is sent. Without a task of its own,
+        // the next chunk would then precede that frame.
+        to.drainHandler(ready -> loop.execute(this::sendChunks));
+        sendChunks();
+      }
+
+      /** Sends what the window has and the connection takes, then reads one more chunk. */
+      void sendChunks() {
+        GrpcClientRequest<TransferFrame, TransferAnswer> to = stream;
+        while (to != null && headerSent && !endSent && !isClosed() && !to.writeQueueFull()) {
+          byte[] chunk = window.poll();
+          if (chunk != null) {
+            sentBytes += chunk.length;
+            meter.transferred(chunk.length);
+            write(to, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)));
+          } else if (lastChunkRead) {
+            endSent = true;
+            // The stream itself stays open until the answer is here. Vert.x throws at the receiver
+            // if a stream ends that is not being read, as while the receiver's disk is busy.
+            write(to, TransferFrame.newBuilder().setEnd(TransferEnd.getDefaultInstance()))
+                .onSuccess(written -> delivered = true);
+          } else {
+            readNext();
+            return;
+          }
+        }
+      }
+
+      private Future<Void> write(
+          GrpcClientRequest<TransferFrame, TransferAnswer> to, TransferFrame.Builder frame) {
+        return to.write(frame.build()).onFailure(cause -> broken(cause.getMessage()));
+      }
+
+      private void answered(TransferAnswer answer) {
+        if (isClosed()) {
+          return;
+        }
+        if (answer.getLoadedChunks() > 0) {
+          window.acknowledge(answer.getLoadedChunks());
+          progress.reset();
+          sendChunks();
+        } else if (answer.getInstalled()) {
+          installed();
+        } else {
+          fail("it answered: " + answer.getText());
+        }
+      }
+
+      /**
+       * There is no limit on the time that this member reads its disk, or the receiver installs.
+       */
+      boolean isBlocked() {
+        if (stream == null) {
+          return window.isResumable(); // the first attempt ends with the connect timeout
+        }
+        return endSent ? !delivered : stream.writeQueueFull() || window.isFull();
+      }
+
+      /** Pings detect a vanished receiver, as they do on a {@link PeerLink}. */
+      void ping() {
+        if (stream == null) {
+          return;
+        }
+        if (liveness.tick()) {
+          broken("it does not respond");
+        } else {
+          Buffer payload = Buffer.buffer(new byte[PING_BYTES]);
+          stream.connection().ping(payload).onSuccess(pong -> liveness.reset());
+        }
+      }
+
+      private void broken(@Nullable String reason) {
+        if (isClosed()) {
+          return;
+        }
+        if (!window.isResumable()) {
+          fail(reason);
+          return;
+        }
+        if (headerSent) {
+          LOG.warn("the snapshot to member {} broke off and will be resumed: {}", name, reason);
+        }
+        close();
+      }
+
+      private boolean isClosed() {
+        return connection != this;
+      }
+
+      void close() {
+        connection = null;
+        if (stream != null) {
+          stream.connection().close();
+        }
+        client.close();
       }
     }
   }

@@ -11,8 +11,8 @@ import io.vertx.core.Future;
  *
  * <pre>
  *   durable on the receiver's disk                        by
- *   1. the received snapshot, before                      {@link RaftDriver#received}
- *   2. an engine loaded from it, beside the live one      {@link #load}
+ *   1. a new engine with the received snapshot, before    {@link RaftDriver#received}
+ *   2. a note that this engine is complete                {@link #load}
  *   3. a new log that begins behind it                    the driver
  *   4. that engine in place of the live one               {@link #install}
  * </pre>
@@ -59,7 +59,7 @@ public interface SnapshotTransport {
   void cancelSends();
 
   /**
-   * Loads the received snapshot into an engine beside the live one, durably.
+   * Ends the loading of the received snapshot: checks its engine, and durably marks it complete.
    *
    * @param caller the loop that the future resumes on
    * @return fails when the snapshot cannot be loaded; nothing has changed then

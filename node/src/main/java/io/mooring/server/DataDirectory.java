@@ -36,7 +36,6 @@ import org.slf4j.LoggerFactory;
  *   member/log/        segments of the log; with wal-dir a link to that directory
  *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
  *   member/engine-1/   one generation of one engine
- *   member/incoming/   a snapshot that is being received; deleted at start
  *   fixtures/          certificates of auto-tls and peer-auto-tls
  * </pre>
  *

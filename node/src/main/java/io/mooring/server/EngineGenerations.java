@@ -111,22 +111,13 @@ final class EngineGenerations implements EngineDirectories {
         sync.run(member);
       }
     }
-    remove(member.resolve("incoming"));
+    remove(member.resolve("incoming")); // older versions stored a snapshot there
     for (String name : names()) {
       if (!name.equals(current())) {
         LOG.info("removing {}, which is not in use", name);
         remove(member.resolve(name));
       }
     }
-  }
-
-  @Override
-  public Path incoming() throws IOException {
-    Path incoming = member.resolve("incoming");
-    remove(incoming);
-    Files.createDirectory(incoming, OwnerOnly.DIRECTORY);
-    sync.run(member);
-    return incoming;
   }
 
   @Override

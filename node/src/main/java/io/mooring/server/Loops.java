@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  *   log           writes and syncs the log
  *   log-files     prepares and deletes segments of the log
  *   apply         runs the state machine and commits to the engine
- *   transfer      reads, stores and loads snapshots for other members
+ *   transfer      reads snapshots for other members, and loads theirs
  * </pre>
  *
  * Tasks on an event loop never block; tasks on the other four threads may.

@@ -10,9 +10,6 @@ import java.nio.file.Path;
  */
 public interface EngineDirectories {
 
-  /** Creates an empty directory for a snapshot that is being received. */
-  Path incoming() throws IOException;
-
   /** Returns the free bytes of the disk that holds all these directories. */
   long freeBytes() throws IOException;
 

@@ -1,9 +1,8 @@
 package io.mooring.snapshot;
 
-import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.transfer.TransferReader;
-import io.mooring.base.OwnerOnly;
+import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.raft.core.EntryId;
@@ -11,136 +10,128 @@ import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives snapshots, one at a time. Each chunk is verified and appended to a file; the file is
- * synced before Raft learns of the snapshot, and deleted when Raft has installed or refused it.
+ * Receives snapshots, one at a time. Each chunk is verified and loaded into a new engine at once,
+ * so the disk holds the old state and the new one, and no file in between. The engine is synced
+ * before Raft learns of the snapshot, and deleted unless Raft installs it.
+ *
+ * <p>When a stream breaks, the half-loaded engine waits for {@link #SUSPENDED_NS}, and a stream
+ * with the same transfer id continues it. Any other snapshot replaces it at once: another leader
+ * has a state of another moment, so its chunks do not fit. A restart deletes it, too.
  */
 final class IncomingSnapshot implements SnapshotSink {
 
   private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshot.class);
 
-  private static final String FILE_NAME = "state";
-  private static final int READ_BYTES = 1 << 20;
-
-  /** A single record can make a chunk longer than usual; this is far above any request. */
-  private static final long MAX_CHUNK_BYTES = 256L << 20;
+  /** Twice the time for which a sender tries to resume. */
+  static final long SUSPENDED_NS = TimeUnit.MINUTES.toNanos(2);
 
   private final Loop work;
-  private final EngineDirectories directories;
+  private final Engines engines;
   private final Installer installer;
   private final InstallMeter meter;
 
-  /** The snapshot that is being received or installed. */
-  private final AtomicReference<@Nullable Received> current = new AtomicReference<>();
+  /** The newest stream of the snapshot that is being received or installed. The peer loop's. */
+  private @Nullable Stream current;
+
+  /** The load that has an engine. The transfer loop's. */
+  private @Nullable Load loading;
+
+  /** Provides the engine for a snapshot. */
+  interface Engines {
+    /** Opens an empty engine, if the disk has space for so many bytes. On the transfer loop. */
+    StandbyEngine open(long leastBytes) throws IOException;
+  }
 
   /** Decides whether a complete snapshot is installed: Raft. */
   interface Installer {
     Future<Boolean> install(Loop caller, Message.InstallSnapshot snapshot);
   }
 
-  IncomingSnapshot(
-      Loop work, EngineDirectories directories, Installer installer, InstallMeter meter) {
+  private enum State {
+    RECEIVING,
+    SUSPENDED,
+    INSTALLING
+  }
+
+  IncomingSnapshot(Loop work, Engines engines, Installer installer, InstallMeter meter) {
     this.work = work;
-    this.directories = directories;
+    this.engines = engines;
     this.installer = installer;
     this.meter = meter;
   }
 
   @Override
-  public @Nullable Arriving begin(Loop caller, Message.InstallSnapshot snapshot, long leastBytes) {
-    Received created = new Received(caller, snapshot, leastBytes);
-    return current.compareAndSet(null, created) ? created : null;
+  public @Nullable Arriving begin(Loop caller, Header header) {
+    Stream before = current;
+    // The sender may notice a broken stream first, so the one before need not be suspended yet.
+    if (before != null && before.state != State.INSTALLING && before.load.isResumedBy(header)) {
+      current = new Stream(caller, before.load, header.firstChunk());
+      return current;
+    }
+    if (header.firstChunk() != 0 || (before != null && before.state != State.SUSPENDED)) {
+      return null;
+    }
+    if (before != null) {
+      before.discard();
+    }
+    current = new Stream(caller, new Load(header), 0);
+    return current;
   }
 
   /**
-   * Reads a received snapshot from its file. On the transfer loop.
+   * Hands over the engine of a complete and durable snapshot. On the transfer loop.
    *
-   * @param into reader that loads the snapshot into an engine
-   * @param mayContinue checked before each chunk; false ends the read
-   * @throws IOException when no such snapshot was received, or reading ended early
+   * @throws IOException when no such snapshot was received
    */
-  void read(SnapshotMetadata metadata, TransferReader into, BooleanSupplier mayContinue)
-      throws IOException {
-    Received received = current.get();
-    if (received == null || !received.snapshot.metadata().equals(metadata)) {
+  StandbyEngine take(SnapshotMetadata metadata) throws IOException {
+    Load load = loading;
+    if (load == null || !load.durable || !load.header.snapshot().metadata().equals(metadata)) {
       throw new IOException("no snapshot of " + metadata.last() + " was received");
     }
-    try (DataInputStream in =
-        new DataInputStream(
-            new BufferedInputStream(Files.newInputStream(received.path()), READ_BYTES))) {
-      boolean first = true;
-      while (!into.complete()) {
-        if (!mayContinue.getAsBoolean()) {
-          throw new IOException("this member stops");
-        }
-        int firstInt = in.readInt();
-        long bytes = TransferReader.chunkBytes(first, firstInt);
-        if (bytes > MAX_CHUNK_BYTES) {
-          throw new IOException("a chunk of " + bytes + " bytes in " + received.path());
-        }
-        byte[] chunk = new byte[(int) bytes];
-        ByteBuffer.wrap(chunk).putInt(firstInt);
-        in.readFully(chunk, Integer.BYTES, chunk.length - Integer.BYTES);
-        into.accept(chunk);
-        first = false;
-      }
+    return Check.present(load.end(), "a complete snapshot has no engine");
+  }
+
+  /** Deletes the engine of a snapshot that has not been handed over. On the transfer loop. */
+  void stop() {
+    if (loading != null) {
+      loading.delete();
     }
   }
 
-  /** One snapshot. Its chunks are stored on the transfer loop. */
-  private final class Received implements Arriving {
+  /** One stream of a snapshot. Confined to the peer loop. */
+  private final class Stream implements Arriving {
     private final Loop caller;
-    private final Message.InstallSnapshot snapshot;
-    private final long leastBytes;
+    private final Load load;
+    private long nextChunk;
+    private State state = State.RECEIVING;
 
-    /** Whether it was given to Raft or abandoned. The peer loop's. */
-    private boolean finished;
-
-    // Confined to the transfer loop.
-    private final TransferReader verifier = TransferReader.verifying();
-    private @Nullable Path directory;
-    private @Nullable FileChannel file;
-    private long startedNs;
-
-    Received(Loop caller, Message.InstallSnapshot snapshot, long leastBytes) {
+    Stream(Loop caller, Load load, long firstChunk) {
       this.caller = caller;
-      this.snapshot = snapshot;
-      this.leastBytes = leastBytes;
-    }
-
-    Path path() throws IOException {
-      Path in = directory;
-      if (in == null) {
-        throw new IOException("no chunk was received");
-      }
-      return in.resolve(FILE_NAME);
+      this.load = load;
+      this.nextChunk = firstChunk;
     }
 
     @Override
     public Future<Boolean> chunk(byte[] bytes) {
+      if (!isReceiving()) {
+        return Future.failedFuture("a newer stream has replaced this one");
+      }
+      long number = nextChunk++;
       Promise<Boolean> promise = caller.promise();
       work.execute(
           () -> {
             try {
-              promise.tryComplete(store(bytes));
-            } catch (IOException | EngineException e) {
-              LOG.warn(
-                  "refused the snapshot of {}: {}", snapshot.metadata().last(), e.getMessage());
+              promise.tryComplete(load.accept(number, bytes));
+            } catch (IOException | RuntimeException e) {
+              LOG.warn("refused the snapshot of {}: {}", load.last(), e.getMessage());
+              load.delete();
               promise.tryFail(e);
             }
           });
@@ -149,84 +140,124 @@ final class IncomingSnapshot implements SnapshotSink {
 
     @Override
     public Future<Boolean> install() {
-      finished = true;
-      return installer.install(caller, snapshot).onComplete(done -> work.execute(this::delete));
+      if (!isReceiving()) {
+        return Future.succeededFuture(false);
+      }
+      state = State.INSTALLING;
+      return installer.install(caller, load.header.snapshot()).onComplete(done -> discard());
+    }
+
+    @Override
+    public void suspend() {
+      if (load.header.transferId() == 0) {
+        abandon();
+      } else if (isReceiving()) {
+        state = State.SUSPENDED;
+        caller.timer(SUSPENDED_NS, this::discard);
+      }
     }
 
     @Override
     public void abandon() {
-      if (!finished) {
-        finished = true;
-        work.execute(this::delete);
+      if (state != State.INSTALLING) {
+        discard();
       }
     }
 
-    private boolean store(byte[] bytes) throws IOException {
-      verifier.accept(bytes);
-      FileChannel to = file;
-      if (to == null) {
-        startedNs = work.nowNs();
-        checkFreeBytes();
-        directory = directories.incoming();
-        to =
-            FileChannel.open(
-                path(),
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                OwnerOnly.FILE);
-        file = to;
+    private boolean isReceiving() {
+      return current == this && state == State.RECEIVING;
+    }
+
+    private void discard() {
+      if (current == this) {
+        current = null;
+        work.execute(load::delete);
       }
-      ByteBuffer out = ByteBuffer.wrap(bytes);
-      while (out.hasRemaining()) {
-        to.write(out);
+    }
+  }
+
+  /** The loading of one snapshot. Its mutable fields are confined to the transfer loop. */
+  private final class Load {
+    private final Header header;
+    private @Nullable StandbyEngine standby;
+    private @Nullable TransferReader reader;
+    private long loadedChunks;
+    private long startedNs;
+    private boolean durable;
+    private boolean ended;
+
+    Load(Header header) {
+      this.header = header;
+    }
+
+    EntryId last() {
+      return header.snapshot().metadata().last();
+    }
+
+    boolean isResumedBy(Header next) {
+      return next.transferId() != 0
+          && next.transferId() == header.transferId()
+          && next.snapshot().equals(header.snapshot());
+    }
+
+    /** Loads a chunk, unless an earlier stream has brought it. Returns whether it is the last. */
+    boolean accept(long number, byte[] chunk) throws IOException {
+      if (ended || number > loadedChunks) {
+        throw new IOException("the chunks before chunk " + number + " are missing");
       }
-      if (!verifier.complete()) {
-        return false;
+      if (number == loadedChunks) {
+        TransferReader into = reader == null ? open() : reader;
+        into.accept(chunk);
+        loadedChunks++;
+        if (into.complete()) {
+          sync(into.finish());
+        }
       }
-      EngineState state = verifier.finish();
-      EntryId last = new EntryId(state.appliedIndex(), state.appliedTerm());
-      if (!last.equals(snapshot.metadata().last())) {
-        throw new IOException(
-            "the received state is of " + last + ", not of " + snapshot.metadata().last());
+      return durable && number == loadedChunks - 1;
+    }
+
+    private TransferReader open() throws IOException {
+      startedNs = work.nowNs();
+      standby = engines.open(header.leastBytes());
+      loading = this;
+      reader = TransferReader.into(standby.engine());
+      return reader;
+    }
+
+    private void sync(EngineState state) throws IOException {
+      EntryId received = new EntryId(state.appliedIndex(), state.appliedTerm());
+      if (!received.equals(last())) {
+        throw new IOException("the received state is of " + received + ", not of " + last());
       }
       long syncNs = work.nowNs();
-      to.force(true);
+      long durableIndex = Check.present(standby, "no engine was loaded").engine().sync();
+      Check.that(
+          durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
       meter.syncsNs().record(work.nowNs() - syncNs);
-      to.close();
-      file = null;
-      try (FileChannel parent = FileChannel.open(path().getParent(), StandardOpenOption.READ)) {
-        parent.force(true);
-      }
       meter.savesNs().record(work.nowNs() - startedNs);
-      return true;
+      durable = true;
     }
 
-    /** The file needs as many bytes as the snapshot, and the new engine about half as many. */
-    private void checkFreeBytes() throws IOException {
-      long needed = leastBytes / 2 * 3;
-      long free = directories.freeBytes();
-      if (free < needed) {
-        throw new IOException(
-            "the disk is too full: at least "
-                + needed
-                + " bytes are needed, "
-                + free
-                + " are free");
+    /** Ends the load; returns its engine, if it still has one. */
+    @Nullable StandbyEngine end() {
+      StandbyEngine engine = standby;
+      if (reader != null) {
+        reader.close();
       }
+      if (loading == this) {
+        loading = null;
+      }
+      ended = true;
+      reader = null;
+      standby = null;
+      return engine;
     }
 
-    private void delete() {
-      verifier.close();
-      try {
-        if (file != null) {
-          file.close();
-        }
-        if (directory != null) {
-          directories.remove(directory);
-        }
-      } catch (IOException e) {
-        LOG.warn("deleting a received snapshot failed: {}", e.getMessage());
+    void delete() {
+      StandbyEngine engine = end();
+      if (engine != null) {
+        engine.delete();
       }
-      current.compareAndSet(this, null);
     }
   }
 }

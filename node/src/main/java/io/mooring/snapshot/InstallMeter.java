@@ -23,7 +23,7 @@ public final class InstallMeter {
     installing = value;
   }
 
-  /** Returns whether a snapshot is being loaded or installed. */
+  /** Returns whether a complete snapshot is being installed. */
   public boolean isInstalling() {
     return installing;
   }

@@ -30,10 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutgoingSnapshot implements SnapshotSource {
 
-  /**
-   * Size of a chunk; a longer record makes a longer chunk. The queues of a connection hold some
-   * dozen chunks when the receiver's disk is slow.
-   */
+  /** Size of a chunk; a longer record makes a longer chunk. */
   static final int CHUNK_BYTES = 64 << 10;
 
   /** Time after which an engine snapshot is replaced by a new one. */
@@ -41,7 +38,7 @@ final class OutgoingSnapshot implements SnapshotSource {
 
   /**
    * Time without a request for a chunk after which the snapshot is released. Far above the time
-   * after which the network gives up, because reading a single chunk may scan all keys.
+   * after which the network gives up.
    */
   static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
 

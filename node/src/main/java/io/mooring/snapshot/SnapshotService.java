@@ -1,9 +1,7 @@
 package io.mooring.snapshot;
 
-import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
-import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
@@ -23,21 +21,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends and installs snapshots for Raft. Any thread may call it.
  *
- * <p>To install a received snapshot, it loads the snapshot into a new engine beside the live one
- * and then exchanges the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS}, for
- * reads that still use an older view; then it is closed and its directory deleted.
+ * <p>A snapshot is loaded into a new engine beside the live one while it arrives. To install it,
+ * this service exchanges the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS},
+ * for reads that still use an older view; then it is closed and its directory deleted.
  */
 public final class SnapshotService implements SnapshotTransport {
-
-  private static final Logger LOG = LoggerFactory.getLogger(SnapshotService.class);
 
   /** Time for which a replaced engine can still be read. */
   static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
@@ -54,12 +47,12 @@ public final class SnapshotService implements SnapshotTransport {
 
   // The transfer loop's.
   private MvccEngine live;
-  private final List<OtherEngine> retired = new ArrayList<>();
+  private final List<StandbyEngine> retired = new ArrayList<>();
 
   /** An engine with a loaded snapshot, until it is live. */
-  private @Nullable OtherEngine loaded;
+  private @Nullable StandbyEngine loaded;
 
-  private volatile boolean stopping;
+  private boolean stopped;
 
   /** Opens engines of this member's kind. */
   public interface Opener {
@@ -79,9 +72,6 @@ public final class SnapshotService implements SnapshotTransport {
     /** See {@code RaftDriver.received}. */
     Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot);
   }
-
-  /** An engine that is not live: it was replaced, or holds a loaded snapshot. */
-  private record OtherEngine(MvccEngine engine, Path directory, StandbyListener listener) {}
 
   /**
    * Creates the service.
@@ -105,7 +95,7 @@ public final class SnapshotService implements SnapshotTransport {
     this.memberListener = listener;
     this.carrier = carrier;
     this.outgoing = new OutgoingSnapshot(work, apply);
-    this.incoming = new IncomingSnapshot(work, directories, carrier::received, meter);
+    this.incoming = new IncomingSnapshot(work, this::openStandby, carrier::received, meter);
   }
 
   /** Counters and times of installed snapshots, for metrics. */
@@ -137,7 +127,7 @@ public final class SnapshotService implements SnapshotTransport {
             Check.that(
                 loaded == null, "a second snapshot was loaded before the first is live (R24)");
             meter.installing(true);
-            loaded = load(metadata);
+            loaded = announce(metadata);
             promise.tryComplete();
           } catch (IOException | RuntimeException e) {
             meter.installing(false);
@@ -147,40 +137,36 @@ public final class SnapshotService implements SnapshotTransport {
     return promise.future();
   }
 
-  private OtherEngine load(SnapshotMetadata metadata) throws IOException {
-    Path directory = directories.prepareNext();
-    StandbyListener listener = new StandbyListener(memberListener);
-    MvccEngine engine = open(directory, listener);
+  private StandbyEngine openStandby(long leastBytes) throws IOException {
+    if (stopped || loaded != null) {
+      throw new IOException("this member stops"); // or it would have installed the loaded one
+    }
+    long free = directories.freeBytes();
+    if (free < leastBytes) {
+      throw new IOException(
+          "the disk is too full: at least "
+              + leastBytes
+              + " bytes are needed, "
+              + free
+              + " are free");
+    }
+    return StandbyEngine.open(directories, opener, memberListener);
+  }
+
+  private StandbyEngine announce(SnapshotMetadata metadata) throws IOException {
+    StandbyEngine next = incoming.take(metadata);
     try {
-      try (TransferReader reader = TransferReader.into(engine)) {
-        incoming.read(metadata, reader, () -> !stopping);
-        reader.finish();
-      }
-      Membership members = Machine.restore(engine).membership();
+      Membership members = Machine.restore(next.engine()).membership();
       boolean sameMembers =
           new Configuration(members.voters(), List.of(), members.learners())
               .equals(metadata.configuration());
       if (!sameMembers) {
         throw new IOException("its member table differs from the configuration in Raft (R21)");
       }
-      long durableIndex = engine.sync();
-      Check.that(
-          durableIndex == metadata.last().index(),
-          "a loaded snapshot is not durable (R24)",
-          durableIndex);
       directories.announce(metadata.last());
-      return new OtherEngine(engine, directory, listener);
+      return next;
     } catch (IOException | RuntimeException e) {
-      delete(engine, directory);
-      throw e;
-    }
-  }
-
-  private MvccEngine open(Path directory, StandbyListener listener) {
-    try {
-      return opener.open(directory, listener);
-    } catch (RuntimeException e) {
-      deleteDirectory(directory);
+      next.delete();
       throw e;
     }
   }
@@ -191,17 +177,15 @@ public final class SnapshotService implements SnapshotTransport {
     work.execute(
         () -> {
           try {
-            OtherEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
-            Path replacedDirectory = directories.live();
-            directories.adopt();
-            next.listener.becomeLive();
+            StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
+            StandbyEngine replaced = next.replace(live);
             apply
-                .replaceEngine(work, next.engine)
+                .replaceEngine(work, next.engine())
                 .onSuccess(
                     view -> {
                       loaded = null;
-                      retire(new OtherEngine(live, replacedDirectory, next.listener));
-                      live = next.engine;
+                      retire(replaced);
+                      live = next.engine();
                       meter.installing(false);
                       promise.tryComplete(view);
                     });
@@ -217,99 +201,28 @@ public final class SnapshotService implements SnapshotTransport {
    * machine has stopped.
    */
   public Future<Void> stop(Loop caller) {
-    stopping = true;
     Promise<Void> promise = caller.promise();
     work.execute(
         () -> {
+          stopped = true;
+          incoming.stop();
           List.copyOf(retired).forEach(this::deleteRetired);
           if (loaded != null) {
-            loaded.engine.close(); // the next start decides whether to use or to delete it
+            loaded.engine().close(); // the next start decides whether to use or to delete it
           }
           promise.tryComplete();
         });
     return promise.future();
   }
 
-  private void retire(OtherEngine replaced) {
+  private void retire(StandbyEngine replaced) {
     retired.add(replaced);
     work.timer(RETIRED_ENGINE_NS, () -> deleteRetired(replaced));
   }
 
-  private void deleteRetired(OtherEngine replaced) {
+  private void deleteRetired(StandbyEngine replaced) {
     if (retired.remove(replaced)) {
-      delete(replaced.engine, replaced.directory);
-    }
-  }
-
-  private void delete(MvccEngine engine, Path directory) {
-    try {
-      engine.close();
-    } catch (EngineException e) {
-      LOG.warn("closing the engine in {} failed: {}", directory, e.getMessage());
-    }
-    deleteDirectory(directory);
-  }
-
-  private void deleteDirectory(Path directory) {
-    try {
-      directories.remove(directory);
-    } catch (IOException e) {
-      LOG.warn("deleting {} failed; the next start tries again: {}", directory, e.getMessage());
-    }
-  }
-
-  /**
-   * Forwards the events of an engine to the member once the engine is live. A fault before that
-   * ends only the loading, not the member.
-   */
-  private static final class StandbyListener implements EngineListener {
-    private final EngineListener member;
-    private final AtomicReference<@Nullable EngineException> unreported = new AtomicReference<>();
-    private volatile boolean live;
-
-    StandbyListener(EngineListener member) {
-      this.member = member;
-    }
-
-    void becomeLive() {
-      live = true;
-      reportFailure();
-    }
-
-    private void reportFailure() {
-      EngineException failure = unreported.getAndSet(null);
-      if (failure != null) {
-        member.failed(failure);
-      }
-    }
-
-    @Override
-    public void durable(long appliedIndex) {
-      if (live) {
-        member.durable(appliedIndex);
-      }
-    }
-
-    @Override
-    public void reclaimed(long revision) {
-      if (live) {
-        member.reclaimed(revision);
-      }
-    }
-
-    @Override
-    public void wrote(long tookNs) {
-      if (live) {
-        member.wrote(tookNs);
-      }
-    }
-
-    @Override
-    public void failed(EngineException cause) {
-      unreported.set(cause);
-      if (live) {
-        reportFailure();
-      }
+      replaced.delete();
     }
   }
 }

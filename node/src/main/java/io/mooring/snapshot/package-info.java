@@ -1,7 +1,7 @@
 /**
  * Transfers the whole state of one member to another: the sender reads a snapshot in chunks, the
- * receiver stores them, loads them into a new engine and replaces its live engine with that one.
- * {@code raft} decides when this happens, and {@code peer} carries the chunks.
+ * receiver loads them into a new engine and replaces its live engine with that one. {@code raft}
+ * decides when this happens, and {@code peer} carries the chunks.
  *
  * <p>All work that may block runs on the transfer loop, a thread of its own.
  *

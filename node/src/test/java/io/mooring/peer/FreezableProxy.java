@@ -1,6 +1,7 @@
 package io.mooring.peer;
 
 import io.vertx.core.Vertx;
+import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.net.URI;
@@ -12,11 +13,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FreezableProxy {
 
   private final NetServer server;
+
+  /** Vert.x closes a client that is no longer referenced, with its connections. */
+  private final NetClient client;
+
   private final Queue<NetSocket> ends = new ConcurrentLinkedQueue<>();
   private final AtomicInteger connectionsClosedByTarget = new AtomicInteger();
   private volatile boolean frozen;
 
   public FreezableProxy(Vertx vertx, URI target) {
+    client = vertx.createNetClient();
     server =
         PeerCluster.await(
             vertx
@@ -24,8 +30,7 @@ public final class FreezableProxy {
                 .connectHandler(
                     near -> {
                       near.pause();
-                      vertx
-                          .createNetClient()
+                      client
                           .connect(target.getPort(), target.getHost())
                           .onSuccess(
                               far -> {

@@ -9,7 +9,6 @@ import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.peer.PeerMeter.SnapshotMeter;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
-import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.vertx.core.Future;
 import java.net.URI;
@@ -122,6 +121,36 @@ class SnapshotStreamTest {
     assertThat(sink.abandoned.get()).isZero();
   }
 
+  @Test
+  void theSenderGivesUpWhenItCannotResume() {
+    StuckSink sink = receive(0);
+    sink.loadedChunks = 2 * ChunkWindow.MAX_CHUNKS;
+    connect(one, two.url());
+    AtomicInteger ended = new AtomicInteger();
+    one.network.sendSnapshot(2, 3, new Endless(), ended::incrementAndGet);
+    await().until(() -> sink.chunks.get() > sink.loadedChunks);
+    two.stopListening();
+    await().until(() -> ended.get() == 1);
+    assertThat(meter(one, 2).snapshotsSent().inFlight()).isZero();
+  }
+
+  /** Older members acknowledge nothing. */
+  @Test
+  void theWindowStopsASenderOnlyIfItsReceiverAcknowledges() {
+    ChunkWindow window = new ChunkWindow();
+    byte[] chunk = new byte[(int) ChunkWindow.MAX_BYTES / 2];
+    for (int i = 0; i < 10; i++) {
+      window.add(chunk);
+      assertThat(window.poll()).isSameAs(chunk);
+      assertThat(window.isFull()).isFalse();
+    }
+    window.acknowledge(9);
+    window.add(chunk);
+    assertThat(window.poll()).isSameAs(chunk);
+    assertThat(window.isFull()).isTrue();
+    assertThat(window.rewind()).isEqualTo(9);
+  }
+
   private static PeerMeter meter(Peer one, long of) {
     return Check.present(one.network.meters().get(of), "no traffic with that member");
   }
@@ -163,11 +192,12 @@ class SnapshotStreamTest {
     public void close() {}
   }
 
-  /** Refuses the first snapshots; of later ones it never finishes storing the first chunk. */
+  /** Refuses the first snapshots; of later ones it loads a number of chunks, then hangs. */
   private static final class StuckSink implements SnapshotSink, SnapshotSink.Arriving {
     final AtomicInteger begun = new AtomicInteger();
     final AtomicInteger chunks = new AtomicInteger();
     final AtomicInteger abandoned = new AtomicInteger();
+    volatile int loadedChunks;
     private final int refused;
 
     StuckSink(int refused) {
@@ -175,20 +205,25 @@ class SnapshotStreamTest {
     }
 
     @Override
-    public @Nullable Arriving begin(
-        Loop caller, Message.InstallSnapshot snapshot, long leastBytes) {
+    public @Nullable Arriving begin(Loop caller, Header header) {
       return begun.incrementAndGet() > refused ? this : null;
     }
 
     @Override
     public Future<Boolean> chunk(byte[] bytes) {
-      chunks.incrementAndGet();
-      return Future.future(never -> {});
+      return chunks.incrementAndGet() <= loadedChunks
+          ? Future.succeededFuture(false)
+          : Future.future(never -> {});
     }
 
     @Override
     public Future<Boolean> install() {
       return Future.failedFuture("it has no end");
+    }
+
+    @Override
+    public void suspend() {
+      abandon();
     }
 
     @Override

@@ -35,7 +35,6 @@ class EngineGenerationsTest {
   @Test
   @Covers({"R24", "F5"})
   void incompleteSnapshotsAndEnginesAreDeleted() throws IOException {
-    Files.writeString(engines.incoming().resolve("state"), "half");
     Files.writeString(engines.prepareNext().resolve("data"), "half");
     engines = new EngineGenerations(root);
     engines.settle(EntryId.ZERO);

@@ -10,6 +10,7 @@ import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.mooring.machine.View;
+import io.mooring.peer.FreezableProxy;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerCluster;
 import io.mooring.peer.PeerConfig;
@@ -32,6 +33,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -98,15 +100,9 @@ class SnapshotTransferTest {
     cluster.connect(members.stream().map(member -> member.peer).toArray(PeerCluster.Peer[]::new));
   }
 
-  /** Returns the files of snapshots that a member is receiving. */
-  private List<Path> incoming(SnapshotMember member) throws IOException {
-    Path incoming = directory.resolve("m" + member.peer.id).resolve("member/incoming");
-    if (!Files.isDirectory(incoming)) {
-      return List.of();
-    }
-    try (Stream<Path> files = Files.list(incoming)) {
-      return files.toList();
-    }
+  /** Returns whether a member that has installed no snapshot yet has a second engine. */
+  private boolean isLoading(SnapshotMember member) {
+    return Files.exists(directory.resolve("m" + member.peer.id).resolve("member/engine-2"));
   }
 
   @ParameterizedTest
@@ -139,7 +135,6 @@ class SnapshotTransferTest {
     one.apply(Commands.put("after", "v"));
     two.apply(Commands.put("after", "v"));
     assertThat(two.content()).isEqualTo(one.content());
-    await().until(() -> incoming(two).isEmpty());
     assertCounted(meter(one, 2).snapshotsSent());
     assertCounted(meter(two, 1).snapshotsReceived());
     assertThat(two.snapshots.meter().isInstalling()).isFalse();
@@ -189,13 +184,39 @@ class SnapshotTransferTest {
       one.sendTo(two, new DamagedSource(one.source(), damage));
       await().until(() -> one.ended.get() > before);
       assertThat(two.apply.view().appliedIndex()).as("%s", damage).isZero();
-      await().until(() -> incoming(two).isEmpty());
+      // A sender that fails looks like a broken connection; the next snapshot replaces its part.
+      await().until(() -> damage == Damage.FAILS || !isLoading(two));
+      await().until(() -> meter(two, 1).snapshotsReceived().inFlight() == 0);
       assertThat(two.directories.current()).isEqualTo("engine-1");
       one.cancelSends(); // otherwise the next one is delayed after this failure
     }
     one.sendTo(two);
     two.awaitStateOf(one);
     assertThat(two.content()).isEqualTo(one.content());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lmdb", "rocksdb", "memory"})
+  @Covers("R24")
+  void aSnapshotIsResumedAfterBrokenConnections(String engine) throws IOException {
+    SnapshotMember one = member(1, "memory");
+    SnapshotMember two = member(2, engine);
+    FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.peer.url());
+    one.peer.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
+    one.fill(9, 300, 100_000);
+    DamagedSource source = new DamagedSource(one.source(), null);
+    source.beforeChunk =
+        number -> {
+          if (number % 100 == 0) {
+            proxy.unfreeze(); // closes its connections
+          }
+        };
+    one.sendTo(two, source);
+    await().until(() -> one.ended.get() == 1);
+    assertThat(two.content()).isEqualTo(one.content());
+    assertThat(meter(two, 1).snapshotsReceived().failed()).isPositive();
+    assertCounted(meter(one, 2).snapshotsSent());
+    assertThat(meter(one, 2).snapshotsSent().bytes() - source.bytes.get()).isLessThan(9_000_000);
   }
 
   @Test
@@ -249,7 +270,7 @@ class SnapshotTransferTest {
     three.fill(4, 200, 100);
     DamagedSource stuck = new DamagedSource(one.source(), Damage.STOPS);
     one.sendTo(two, stuck);
-    await().until(() -> !incoming(two).isEmpty());
+    await().until(() -> isLoading(two));
     three.sendTo(two);
     await().until(() -> three.ended.get() == 1);
     assertThat(two.apply.view().appliedIndex()).isZero();
@@ -346,6 +367,7 @@ class SnapshotTransferTest {
     private final SnapshotSource whole;
     private final @Nullable Damage damage;
     private final AtomicLong bytes = new AtomicLong();
+    volatile IntConsumer beforeChunk = number -> {};
     volatile boolean closed;
 
     DamagedSource(SnapshotSource whole, @Nullable Damage damage) {
@@ -379,7 +401,7 @@ class SnapshotTransferTest {
 
       @Override
       public Future<byte @Nullable []> next() {
-        count++;
+        beforeChunk.accept(++count);
         return count == 3 && damage != null ? damaged(damage) : intact();
       }
 

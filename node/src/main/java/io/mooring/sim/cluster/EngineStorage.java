@@ -108,11 +108,6 @@ final class EngineStorage implements EngineDirectories {
   }
 
   @Override
-  public Path incoming() {
-    return make("incoming");
-  }
-
-  @Override
   public Path live() {
     return live;
   }

@@ -179,8 +179,8 @@ final class Network {
     wire.timer(
         1 + random.nextLong(world.settings.delayNs()),
         () -> {
-          if (cut.contains(link) || percent(world.settings.lossPercent() / 4)) {
-            connection.fail();
+          if (cut.contains(link) || percent(world.settings.lossPercent())) {
+            connection.broken();
           } else {
             to.peerLoop.execute(task);
           }

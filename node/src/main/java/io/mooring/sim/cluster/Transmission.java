@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.peer.ChunkWindow;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.core.Message;
@@ -7,10 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a snapshot from one process to another in chunks, as the {@code peer} package does. The
- * transmission fails when either process dies or the link between them breaks. It reports its end
- * to the sender exactly once, unless it is canceled.
+ * transmission is resumed when its connection breaks. It fails when either process dies or the link
+ * between them stays broken. It reports its end to the sender exactly once, unless it is canceled.
  */
 final class Transmission {
+
+  private static final int MAX_RESUMES = 5;
+  private static final long RESUME_NS = 100 * Settings.MS;
 
   private final Network network;
   private final RunningMember from;
@@ -20,6 +24,13 @@ final class Transmission {
   private @Nullable RunningMember to;
   private SnapshotSource.@Nullable Opened opened;
   private SnapshotSink.@Nullable Arriving arriving;
+  private final ChunkWindow window = new ChunkWindow();
+  private final long id;
+
+  /** The receiver's position on the current stream. */
+  private long loadedChunks;
+
+  private int resumes;
   private boolean over;
 
   Transmission(Network network, RunningMember from, long toId, long term, SnapshotSource source) {
@@ -28,6 +39,7 @@ final class Transmission {
     this.toId = toId;
     this.term = term;
     this.source = source;
+    this.id = from.peerLoop.nowNs() | 1;
   }
 
   void begin() {
@@ -47,18 +59,22 @@ final class Transmission {
     to = there;
     Message.InstallSnapshot message =
         new Message.InstallSnapshot(from.member.id, toId, term, state.metadata());
-    long least = state.leastBytes();
-    network.cross(this, from, there, () -> arrive(there, message, least));
+    SnapshotSink.Header header =
+        new SnapshotSink.Header(message, state.leastBytes(), id, window.rewind());
+    network.cross(this, from, there, () -> arrive(there, header));
   }
 
-  private void arrive(RunningMember there, Message.InstallSnapshot message, long least) {
-    SnapshotSink.Arriving taken =
-        over ? null : there.states.sink().begin(there.peerLoop, message, least);
+  private void arrive(RunningMember there, SnapshotSink.Header header) {
+    SnapshotSink.Arriving taken = over ? null : there.states.sink().begin(there.peerLoop, header);
     if (taken == null) {
       fail();
       return;
     }
     arriving = taken;
+    loadedChunks = header.firstChunk();
+    if (loadedChunks > 0) {
+      network.world().count("resumed transfer");
+    }
     network.cross(this, there, from, this::next);
   }
 
@@ -66,6 +82,12 @@ final class Transmission {
     SnapshotSource.Opened state = opened;
     RunningMember there = to;
     if (over || state == null || there == null) {
+      return;
+    }
+    byte[] unsent = window.poll();
+    if (unsent != null) {
+      byte[] sent = network.damages() ? damaged(unsent) : unsent;
+      network.cross(this, from, there, () -> take(there, sent));
       return;
     }
     state
@@ -76,8 +98,8 @@ final class Transmission {
               if (chunk == null) {
                 fail(); // the receiver recognizes the last chunk, so this is an error
               } else {
-                byte[] sent = network.damages() ? damaged(chunk) : chunk;
-                network.cross(this, from, there, () -> take(there, sent));
+                window.add(chunk);
+                next();
               }
             });
   }
@@ -111,9 +133,28 @@ final class Transmission {
                           network.cross(this, there, from, this::fail);
                         });
               } else {
-                network.cross(this, there, from, this::next);
+                loadedChunks++;
+                network.cross(this, there, from, this::acknowledged);
               }
             });
+  }
+
+  private void acknowledged() {
+    window.acknowledge(loadedChunks);
+    next();
+  }
+
+  /** Opens another connection after a delay. The receiver notices only every other break. */
+  void broken() {
+    SnapshotSource.Opened state = opened;
+    if (over || state == null || !window.isResumable() || ++resumes > MAX_RESUMES) {
+      fail();
+      return;
+    }
+    if (resumes % 2 == 1) {
+      suspendReceiver();
+    }
+    from.peerLoop.timer(RESUME_NS, () -> connect(state));
   }
 
   boolean isTo(Member member) {
@@ -156,10 +197,14 @@ final class Transmission {
     if (state != null) {
       state.close();
     }
+    suspendReceiver();
+  }
+
+  private void suspendReceiver() {
     SnapshotSink.Arriving sink = arriving;
     RunningMember there = to;
     if (sink != null && there != null) {
-      there.peerLoop.execute(sink::abandon);
+      there.peerLoop.execute(sink::suspend);
     }
   }
 }

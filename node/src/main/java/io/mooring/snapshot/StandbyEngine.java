@@ -1,0 +1,140 @@
+package io.mooring.snapshot;
+
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.MvccEngine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An engine beside the live one, with its directory: it loads a snapshot, or a snapshot has
+ * replaced it. Confined to the transfer loop; blocks.
+ */
+final class StandbyEngine {
+
+  private static final Logger LOG = LoggerFactory.getLogger(StandbyEngine.class);
+
+  private final EngineDirectories directories;
+  private final Path directory;
+  private final MvccEngine engine;
+  private final StandbyListener listener;
+
+  private StandbyEngine(
+      EngineDirectories directories, Path directory, MvccEngine engine, StandbyListener listener) {
+    this.directories = directories;
+    this.directory = directory;
+    this.engine = engine;
+    this.listener = listener;
+  }
+
+  /**
+   * Opens an empty engine in the next directory.
+   *
+   * @param member gets the engine's events once it is live
+   */
+  static StandbyEngine open(
+      EngineDirectories directories, SnapshotService.Opener opener, EngineListener member)
+      throws IOException {
+    Path directory = directories.prepareNext();
+    StandbyListener listener = new StandbyListener(member);
+    try {
+      return new StandbyEngine(directories, directory, opener.open(directory, listener), listener);
+    } catch (RuntimeException e) {
+      deleteDirectory(directories, directory);
+      throw e;
+    }
+  }
+
+  MvccEngine engine() {
+    return engine;
+  }
+
+  /**
+   * Makes this engine, which has been announced, the live one on the disk.
+   *
+   * @return the engine that was live, with its directory
+   */
+  StandbyEngine replace(MvccEngine live) throws IOException {
+    StandbyEngine replaced = new StandbyEngine(directories, directories.live(), live, listener);
+    directories.adopt();
+    listener.becomeLive();
+    return replaced;
+  }
+
+  /** Closes the engine and deletes its directory. */
+  void delete() {
+    try {
+      engine.close();
+    } catch (EngineException e) {
+      LOG.warn("closing the engine in {} failed: {}", directory, e.getMessage());
+    }
+    deleteDirectory(directories, directory);
+  }
+
+  private static void deleteDirectory(EngineDirectories directories, Path directory) {
+    try {
+      directories.remove(directory);
+    } catch (IOException e) {
+      LOG.warn("deleting {} failed; the next start tries again: {}", directory, e.getMessage());
+    }
+  }
+
+  /**
+   * Forwards the events of an engine to the member once the engine is live. A fault before that
+   * ends only the loading, not the member.
+   */
+  private static final class StandbyListener implements EngineListener {
+    private final EngineListener member;
+    private final AtomicReference<@Nullable EngineException> unreported = new AtomicReference<>();
+    private volatile boolean live;
+
+    StandbyListener(EngineListener member) {
+      this.member = member;
+    }
+
+    void becomeLive() {
+      live = true;
+      reportFailure();
+    }
+
+    private void reportFailure() {
+      EngineException failure = unreported.getAndSet(null);
+      if (failure != null) {
+        member.failed(failure);
+      }
+    }
+
+    @Override
+    public void durable(long appliedIndex) {
+      if (live) {
+        member.durable(appliedIndex);
+      }
+    }
+
+    @Override
+    public void reclaimed(long revision) {
+      if (live) {
+        member.reclaimed(revision);
+      }
+    }
+
+    @Override
+    public void wrote(long tookNs) {
+      if (live) {
+        member.wrote(tookNs);
+      }
+    }
+
+    @Override
+    public void failed(EngineException cause) {
+      unreported.set(cause);
+      if (live) {
+        reportFailure();
+      }
+    }
+  }
+}

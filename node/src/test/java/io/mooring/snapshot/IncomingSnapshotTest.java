@@ -1,0 +1,176 @@
+package io.mooring.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.transfer.TransferWriter;
+import io.mooring.apply.ApplyFixture;
+import io.mooring.base.Check;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.Commands;
+import io.mooring.peer.SnapshotSink.Arriving;
+import io.mooring.peer.SnapshotSink.Header;
+import io.mooring.raft.core.Configuration;
+import io.mooring.raft.core.EntryId;
+import io.mooring.raft.core.Message;
+import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.storage.memory.MemoryEngineProvider;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Streams that break, come back and compete, on a simulated clock. */
+class IncomingSnapshotTest implements EngineDirectories {
+
+  private static final long ID = 7;
+
+  @TempDir private Path directory;
+  private final List<byte[]> chunks = new ArrayList<>();
+  private final List<Path> removed = new ArrayList<>();
+  private ApplyFixture sender;
+  private Loop caller;
+  private Message.InstallSnapshot message;
+  private IncomingSnapshot incoming;
+
+  @BeforeEach
+  void writeChunks() throws IOException {
+    sender = new ApplyFixture(prepareNext());
+    sender.add(Commands.found(1));
+    sender.add(Commands.put("key", "value"));
+    sender.run();
+    try (Snapshot snapshot = sender.engine.snapshot();
+        TransferWriter writer = new TransferWriter(snapshot)) {
+      for (byte[] chunk = writer.nextChunk(1); chunk != null; chunk = writer.nextChunk(1)) {
+        chunks.add(chunk);
+      }
+    }
+    message =
+        new Message.InstallSnapshot(
+            1, 2, 1, new SnapshotMetadata(new EntryId(2, 1), Configuration.of(1)));
+    caller = sender.scheduler.loop("peer");
+    SnapshotService.Opener opener =
+        (in, listener) ->
+            new MemoryEngineProvider().open(EngineConfig.of(in, listener, sender.pins));
+    incoming =
+        new IncomingSnapshot(
+            sender.scheduler.loop("transfer"),
+            bytes -> StandbyEngine.open(this, opener, cause -> {}),
+            (loop, snapshot) -> Future.succeededFuture(false),
+            new InstallMeter());
+  }
+
+  @AfterEach
+  void close() {
+    incoming.stop();
+    sender.engine.close();
+  }
+
+  private @Nullable Arriving begin(long id, int firstChunk) {
+    return incoming.begin(caller, new Header(message, 0, id, firstChunk));
+  }
+
+  /** Sends a range of the chunks on a new stream. */
+  private Arriving send(long id, int from, int to) {
+    Arriving stream = Check.present(begin(id, from), "the stream was refused");
+    for (int i = from; i < to; i++) {
+      Future<Boolean> last = stream.chunk(chunks.get(i));
+      sender.scheduler.runReady();
+      assertThat(last.result()).as("%s", last.cause()).isEqualTo(i == chunks.size() - 1);
+    }
+    return stream;
+  }
+
+  @Test
+  void aResumedStreamSkipsTheChunksThatAreLoaded() {
+    send(ID, 0, 3).suspend();
+    send(ID, 1, chunks.size()).suspend();
+    Arriving third = send(ID, 2, chunks.size());
+    sender.scheduler.advance(2 * IncomingSnapshot.SUSPENDED_NS);
+    assertThat(removed).isEmpty();
+    assertThat(third.install().result()).isFalse();
+    sender.scheduler.runReady();
+    assertThat(removed).hasSize(1);
+  }
+
+  @Test
+  void aReplacedStreamHasNoEffect() {
+    Arriving first = send(ID, 0, 3);
+    send(ID, 3, 4);
+    assertThat(first.chunk(chunks.get(3)).failed()).isTrue();
+    first.abandon();
+    send(ID, 4, chunks.size());
+  }
+
+  @Test
+  void aStreamThatLeavesAGapIsRefused() {
+    send(ID, 0, 2).suspend();
+    Future<Boolean> loaded = send(ID, 3, 3).chunk(chunks.get(3));
+    sender.scheduler.runReady();
+    assertThat(loaded.failed()).isTrue();
+    assertThat(removed).hasSize(1);
+  }
+
+  @Test
+  void anotherSnapshotReplacesOnlyASuspendedOne() {
+    Arriving first = send(ID, 0, 3);
+    assertThat(begin(ID + 1, 0)).isNull();
+    first.suspend();
+    assertThat(begin(ID + 1, 3)).isNull();
+    send(ID + 1, 0, chunks.size());
+    assertThat(removed).hasSize(1);
+  }
+
+  @Test
+  void aSnapshotThatIsNotResumedIsDeleted() {
+    send(ID, 0, 3).suspend();
+    sender.scheduler.advance(IncomingSnapshot.SUSPENDED_NS + 1);
+    assertThat(removed).hasSize(1);
+    assertThat(begin(ID, 3)).isNull();
+  }
+
+  @Test
+  void theBrokenSnapshotOfAnOlderMemberIsDeletedAtOnce() {
+    send(0, 0, 3).suspend();
+    sender.scheduler.runReady();
+    assertThat(removed).hasSize(1);
+  }
+
+  @Override
+  public long freeBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  @Override
+  public Path live() {
+    return directory;
+  }
+
+  @Override
+  public Path prepareNext() throws IOException {
+    return Files.createTempDirectory(directory, "engine");
+  }
+
+  @Override
+  public void announce(EntryId last) {
+    throw new AssertionError("Raft has accepted no snapshot");
+  }
+
+  @Override
+  public void adopt() {
+    throw new AssertionError("Raft has accepted no snapshot");
+  }
+
+  @Override
+  public void remove(Path engine) {
+    removed.add(engine);
+  }
+}
