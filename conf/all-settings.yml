@@ -118,6 +118,9 @@
 # log kept for members that are behind; 0: they get the whole state
 #max-held-log-bytes: 1073741824
 
+# bytes a second at which a leader sends its whole state to other members
+#snapshot-send-rate-bytes: 67108864
+
 # percentage of leases (above 1000) that run out together before expiry is held; 0: never
 #lease-expiry-guard: 15
 

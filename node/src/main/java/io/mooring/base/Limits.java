@@ -217,6 +217,9 @@ public final class Limits {
    */
   public static final long HELD_LOG_BYTES = 1L << 30;
 
+  /** Bytes of snapshots that a leader sends to members in a second: half of a gigabit link. */
+  public static final long SNAPSHOT_SEND_RATE_BYTES = 64L << 20;
+
   /** Writes that wait for consensus. Beyond it a write gets "etcdserver: too many requests". */
   public static final int WAITING_WRITES = 1 << 16;
 

@@ -123,6 +123,7 @@ final class MemberCore {
             storage::openEngine,
             storage.engineEvents(),
             peers);
+    transfers.limitSendRate(config.limits().snapshotSendRateBytes());
     Recovery recovery =
         new Recovery(
             new LogWriter(raftLoop, loops.log(), storage.log(), disk::isFull),

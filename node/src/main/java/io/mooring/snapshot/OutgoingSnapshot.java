@@ -7,6 +7,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.ViewSnapshot;
+import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * engine from reusing its pages. The reader therefore replaces its engine snapshot every {@link
  * #ENGINE_SNAPSHOT_NS}. A pin keeps the compacted revisions that it still has to read. Each chunk
  * extends the pin; when the receiver takes no chunk for {@link #PIN_NS}, everything is released.
+ *
+ * <p>All transfers together read at a limited rate, which leaves disk and network to the clients.
  */
 final class OutgoingSnapshot implements SnapshotSource {
 
@@ -42,14 +45,39 @@ final class OutgoingSnapshot implements SnapshotSource {
    */
   static final long PIN_NS = TimeUnit.MINUTES.toNanos(10);
 
+  /** Unused time that later chunks may make up for; timers are coarser than one chunk. */
+  private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private static final String OWNER = "transfer to a member";
 
   private final Loop work;
   private final ApplyDriver apply;
+  private volatile long bytesPerSecond = Limits.SNAPSHOT_SEND_RATE_BYTES;
+
+  /** When the rate allows the next chunk of any transfer. The transfer loop's. */
+  private long nextChunkNs;
 
   OutgoingSnapshot(Loop work, ApplyDriver apply) {
     this.work = work;
     this.apply = apply;
+    this.nextChunkNs = work.nowNs();
+  }
+
+  /** See {@link SnapshotService#limitSendRate}. */
+  void limitRate(long newBytesPerSecond) {
+    bytesPerSecond = newBytesPerSecond;
+  }
+
+  /**
+   * Charges a chunk to the rate, and returns how long it must wait. A short chunk counts as a whole
+   * one, since it may have passed thousands of keys.
+   */
+  private long delayNs(int chunkBytes) {
+    long nowNs = work.nowNs();
+    long waitNs = Math.max(-BURST_NS, nextChunkNs - nowNs);
+    long costNs = TimeUnit.SECONDS.toNanos(Math.max(CHUNK_BYTES, chunkBytes)) / bytesPerSecond;
+    nextChunkNs = nowNs + waitNs + costNs;
+    return waitNs;
   }
 
   @Override
@@ -126,7 +154,13 @@ final class OutgoingSnapshot implements SnapshotSource {
               pin.extend(deadlineNs);
             }
             try {
-              promise.tryComplete(writer.nextChunk(CHUNK_BYTES));
+              byte[] chunk = writer.nextChunk(CHUNK_BYTES);
+              long delayNs = chunk == null ? 0 : delayNs(chunk.length);
+              if (delayNs > 0) {
+                work.timer(delayNs, () -> promise.tryComplete(chunk));
+              } else {
+                promise.tryComplete(chunk);
+              }
             } catch (EngineException e) {
               release();
               promise.tryFail(e);

@@ -98,6 +98,11 @@ public final class SnapshotService implements SnapshotTransport {
     this.incoming = new IncomingSnapshot(work, this::openStandby, carrier::received, meter);
   }
 
+  /** Sets the bytes that all outgoing snapshots together may send in a second; above 0. */
+  public void limitSendRate(long bytesPerSecond) {
+    outgoing.limitRate(bytesPerSecond);
+  }
+
   /** Counters and times of installed snapshots, for metrics. */
   public InstallMeter meter() {
     return meter;

@@ -11,6 +11,7 @@ import io.mooring.sim.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,32 @@ class OutgoingSnapshotTest {
     snapshot.close();
     member.scheduler.runReady();
     assertThat(member.pins.count()).isZero();
+  }
+
+  @Test
+  void allTransfersShareOneRate() {
+    OutgoingSnapshot source = new OutgoingSnapshot(work, member.driver);
+    source.limitRate(10L * OutgoingSnapshot.CHUNK_BYTES);
+    AtomicInteger first = new AtomicInteger();
+    AtomicInteger second = new AtomicInteger();
+    pass(1); // idle time is not saved up
+    readAll(result(source.open(caller)), first);
+    readAll(result(source.open(caller)), second);
+    member.scheduler.advance(TimeUnit.SECONDS.toNanos(2));
+    assertThat(first.get()).isBetween(9, 12);
+    assertThat(second.get()).isBetween(9, 12);
+  }
+
+  private static void readAll(Opened snapshot, AtomicInteger chunks) {
+    snapshot
+        .next()
+        .onSuccess(
+            chunk -> {
+              if (chunk != null) {
+                chunks.incrementAndGet();
+                readAll(snapshot, chunks);
+              }
+            });
   }
 
   @Test

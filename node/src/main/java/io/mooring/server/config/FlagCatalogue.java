@@ -182,6 +182,11 @@ public final class FlagCatalogue {
         "1073741824",
         "log kept for members that are behind; 0: they get the whole state");
     honoured(
+        "snapshot-send-rate-bytes",
+        Kind.NUMBER,
+        "67108864",
+        "bytes a second at which a leader sends its whole state to other members");
+    honoured(
         "lease-expiry-guard",
         Kind.NUMBER,
         "15",

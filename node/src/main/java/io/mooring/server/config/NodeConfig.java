@@ -358,6 +358,7 @@ public record NodeConfig(
    * @param maxConcurrentStreams streams of one connection
    * @param maxConnections connections of all clients
    * @param maxHeldLogBytes log that a leader keeps for members that are behind
+   * @param snapshotSendRateBytes bytes of snapshots that a leader sends to members in a second
    * @param leaseExpiryGuard share of the leases, in per cent, that may run out together before
    *     their expiry is held; 0 to never hold it
    */
@@ -368,6 +369,7 @@ public record NodeConfig(
       long maxConcurrentStreams,
       int maxConnections,
       long maxHeldLogBytes,
+      long snapshotSendRateBytes,
       int leaseExpiryGuard) {
 
     private static Limits read(Settings settings) {
@@ -379,6 +381,7 @@ public record NodeConfig(
           settings.get("max-concurrent-streams").number(1, 4_294_967_295L),
           (int) settings.get("max-connections").number(1, 1 << 24),
           settings.get("max-held-log-bytes").number(0, 1L << 50),
+          settings.get("snapshot-send-rate-bytes").number(1 << 20, 1L << 40),
           (int) settings.get("lease-expiry-guard").number(0, 100));
     }
   }
