@@ -576,6 +576,17 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     scheduleTick();
   }
 
+  /**
+   * A member needs all entries that are written while it receives a snapshot, or else another one.
+   * They take less space than the store as long as the snapshot is faster than the writes.
+   */
+  private long heldLogBytes() {
+    long bytes = config.maxHeldLogBytes();
+    return bytes > 0 && core().hasSnapshotRecipient()
+        ? bytes + view().engine().state().logicalBytes()
+        : bytes;
+  }
+
   private void truncateLog(long index, long heldIndex) {
     // A follower does not know what the others lack, and may be their next leader.
     boolean alone = core().configuration().members().size() == 1;
@@ -583,7 +594,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         index,
         heldIndex,
         alone ? 0 : config.core().limits().retainedBytes(),
-        config.maxHeldLogBytes(),
+        heldLogBytes(),
         previous ->
             guarded(
                 () -> {

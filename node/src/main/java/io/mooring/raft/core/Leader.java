@@ -408,6 +408,12 @@ final class Leader implements Role {
     return false;
   }
 
+  /** The same, but also for a member that is silent while its snapshot may still be resumed. */
+  boolean hasSnapshotRecipient() {
+    return isSendingSnapshot()
+        || progress.values().stream().anyMatch(each -> each.state() == Progress.State.SNAPSHOT);
+  }
+
   // Commit and configuration.
 
   /** Counts this leader's own entries, which count only when they are durable (R10). */

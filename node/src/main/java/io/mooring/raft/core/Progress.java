@@ -265,7 +265,8 @@ final class Progress {
   boolean takeActive() {
     boolean was = active;
     active = false;
-    needsLogAfterSnapshot &= was;
+    // A member that answers again may resume its snapshot.
+    needsLogAfterSnapshot = was && (needsLogAfterSnapshot || state == State.SNAPSHOT);
     return was;
   }
 

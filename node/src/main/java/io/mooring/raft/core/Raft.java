@@ -464,6 +464,11 @@ public final class Raft {
     return role instanceof Leader leader ? leader.firstLackingIndex() : Long.MAX_VALUE;
   }
 
+  /** Whether this member leads, and another one receives a snapshot or has not caught up since. */
+  public boolean hasSnapshotRecipient() {
+    return role instanceof Leader leader && leader.hasSnapshotRecipient();
+  }
+
   /**
    * Whether the core can continue only after more has been applied. Committed entries may wait for
    * room in the apply queue or for a configuration change to take effect, and so may the next

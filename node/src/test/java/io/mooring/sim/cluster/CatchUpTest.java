@@ -118,6 +118,19 @@ class CatchUpTest {
     assertThat(snapshots()).isZero();
   }
 
+  @Test
+  @Covers("R25")
+  void theLogGrowsBeyondItsLimitWhileAMemberReceivesASnapshot() {
+    Member away = follower();
+    write(leader());
+    world.crash(away, false);
+    long beganNs = world.nowNs();
+    world.await("writes", 100 * Settings.SECOND, () -> written >= 1_500);
+    away.loadingNs = world.nowNs() - beganNs; // for twice as many writes as the log holds
+    writeAndCatchUp(away, 1_000);
+    assertThat(snapshots()).isEqualTo(1);
+  }
+
   /** While it loads the snapshot, the others again write more than they keep in memory. */
   @Test
   @Covers("R25")
