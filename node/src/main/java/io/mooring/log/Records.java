@@ -13,7 +13,7 @@ import java.util.zip.CRC32C;
  *   record
  *     0  payload bytes                                          4
  *     4  type: 1 group, 2 empty, 3 command, 4 config            1
- *     5  zero                                                   3
+ *     5  Raft group: 0                                          3
  *     8  index of the entry; number of the group, from 1        8
  *    16  term of the entry; hard state's term for a group       8
  *    24  segment id                                             8
@@ -32,6 +32,9 @@ import java.util.zip.CRC32C;
  * <p>The header has its own checksum, so that the length is known to be correct before the payload
  * is read. The chain makes a record valid only behind exactly the records that were written before
  * it.
+ *
+ * <p>The number of the Raft group lets several keyspaces share one log later. This version has only
+ * Raft group 0, and refuses a log with any other.
  */
 final class Records {
 
@@ -132,6 +135,10 @@ final class Records {
     int computed = crc(in, start, start + recordBytes(in.getInt(start)));
     in.putInt(start + CHAIN_OFFSET, stored);
     return computed == stored;
+  }
+
+  static int raftGroup(ByteBuffer in, int start) {
+    return in.getInt(start + 4) & 0xff_ffff;
   }
 
   static int chain(ByteBuffer in, int start) {

@@ -168,6 +168,12 @@ final class SegmentScanner {
       damaged(offset, "checksum of a record header");
       return DAMAGED;
     }
+    int raftGroup = Records.raftGroup(window.buffer(), at);
+    if (raftGroup != 0) {
+      // The header is intact, so this is no torn tail, which a start would cut off.
+      throw new LogException(
+          "log " + segment.name() + " has Raft group " + raftGroup + ": a newer version wrote it");
+    }
     // The header's checksum covers the length. The file's size bounds it before it is allocated.
     int bytes = Records.recordBytes(window.buffer().getInt(at));
     at = window.at(offset, bytes);

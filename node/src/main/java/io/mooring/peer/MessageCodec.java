@@ -91,6 +91,9 @@ public final class MessageCodec {
    * @return null when its kind is unknown to this version, or its content cannot be valid
    */
   public static @Nullable Message decode(PeerMessage in) {
+    if (in.getRaftGroup() != 0) {
+      return null;
+    }
     long from = in.getFrom();
     long to = in.getTo();
     long term = in.getTerm();

@@ -73,6 +73,20 @@ class LogDamageTest {
   }
 
   @Test
+  void aRecordOfAnotherRaftGroupIsRefusedAndNotCutOff() {
+    oneSegment(1);
+    int at = (int) lastGroup;
+    bytes[at + 7] = 5;
+    CRC32C header = new CRC32C();
+    header.update(bytes, at, 32);
+    ByteBuffer.wrap(bytes).putInt(at + 32, (int) header.getValue());
+    assertThatThrownBy(() -> reopened(bytes))
+        .isInstanceOf(LogException.class)
+        .hasMessageContaining("Raft group 5");
+    assertThat(h.store.bytes(name)).isEqualTo(bytes);
+  }
+
+  @Test
   @Covers({"S5", "S6"})
   void entriesAppendedAfterARepairAreKept() {
     oneSegment(2);

@@ -145,6 +145,15 @@ class MessageCodecTest {
         new Message.ReadIndexReply(from, to, term, id(), index()));
   }
 
+  @Test
+  void messagesOfAnotherRaftGroupAreDropped() {
+    for (Message message : oneOfEach()) {
+      assertThat(
+              MessageCodec.decode(MessageCodec.encode(message).toBuilder().setRaftGroup(1).build()))
+          .isNull();
+    }
+  }
+
   private Message append(long from, long to, long term) {
     EntryId previous = position();
     List<Entry> entries = new ArrayList<>();
