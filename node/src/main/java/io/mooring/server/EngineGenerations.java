@@ -6,6 +6,7 @@ import io.mooring.snapshot.EngineDirectories;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -75,6 +76,15 @@ final class EngineGenerations implements EngineDirectories {
    */
   void syncLive() throws IOException {
     sync.run(live());
+  }
+
+  /** Returns the size of the live engine's files. To be called before the engine is open. */
+  long liveBytes() throws IOException {
+    try (Stream<Path> files = Files.list(live())) {
+      return files.mapToLong(file -> file.toFile().length()).sum();
+    } catch (NoSuchFileException missing) {
+      return 0; // opening the engine reports it
+    }
   }
 
   /** Returns the name of the live engine. */

@@ -94,7 +94,8 @@ final class MemberStorage {
       RealFileStore logFiles = new RealFileStore(directory.log(), config.disk().syncs());
       SegmentLog.checkOwner(logFiles, logConfig);
       directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
-      engine = provider.open(EngineConfig.of(directory.engines().live(), events, pins));
+      long storeBytes = directory.engines().liveBytes();
+      engine = provider.open(EngineConfig.of(directory.engines().live(), events, pins, storeBytes));
       log = openLog(directory, logFiles, logConfig, engine, files);
       Recovery.check(log, engine.state());
       found(config, bootstrap, directory, log);
@@ -220,9 +221,9 @@ final class MemberStorage {
     return directory.root();
   }
 
-  /** Opens another engine of the same kind in an empty directory. Blocks. */
-  MvccEngine openEngine(Path empty, EngineListener listener) {
-    return provider().open(EngineConfig.of(empty, listener, pins));
+  /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
+  MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
+    return provider().open(EngineConfig.of(empty, listener, pins, storeBytes));
   }
 
   private EngineProvider provider() {

@@ -56,8 +56,8 @@ public final class SnapshotService implements SnapshotTransport {
 
   /** Opens engines of this member's kind. */
   public interface Opener {
-    /** Opens an engine in an empty directory. Blocks. */
-    MvccEngine open(Path directory, EngineListener listener);
+    /** Opens an engine in an empty directory, for about so many bytes of data. Blocks. */
+    MvccEngine open(Path directory, EngineListener listener, long storeBytes);
   }
 
   /** Connects this service with the peer network and with Raft, which are created after it. */
@@ -155,7 +155,7 @@ public final class SnapshotService implements SnapshotTransport {
               + free
               + " are free");
     }
-    return StandbyEngine.open(directories, opener, memberListener);
+    return StandbyEngine.open(directories, opener, memberListener, leastBytes);
   }
 
   private StandbyEngine announce(SnapshotMetadata metadata) throws IOException {

@@ -37,12 +37,16 @@ final class StandbyEngine {
    * @param member gets the engine's events once it is live
    */
   static StandbyEngine open(
-      EngineDirectories directories, SnapshotService.Opener opener, EngineListener member)
+      EngineDirectories directories,
+      SnapshotService.Opener opener,
+      EngineListener member,
+      long storeBytes)
       throws IOException {
     Path directory = directories.prepareNext();
     StandbyListener listener = new StandbyListener(member);
     try {
-      return new StandbyEngine(directories, directory, opener.open(directory, listener), listener);
+      return new StandbyEngine(
+          directories, directory, opener.open(directory, listener, storeBytes), listener);
     } catch (RuntimeException e) {
       deleteDirectory(directories, directory);
       throw e;

@@ -40,6 +40,7 @@ class EngineGenerationsTest {
     engines.settle(EntryId.ZERO);
     assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-1");
     assertThat(live()).isEqualTo("old");
+    assertThat(engines.liveBytes()).isEqualTo(3);
   }
 
   /** Otherwise the files of the engine could be missing after a power failure. */

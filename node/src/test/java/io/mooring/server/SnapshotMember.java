@@ -75,18 +75,20 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
     directories = new EngineGenerations(root);
     directories.create();
     EngineListener listener = cause -> fault("engine", cause);
-    MvccEngine engine = open(directories.live(), listener);
+    MvccEngine engine = open(directories.live(), listener, 0);
     apply = new ApplyDriver(applyLoop, engine, pins, view -> {}, this::fault);
     apply.start();
     snapshots = new SnapshotService(work, apply, directories, this::open, listener, this);
     peer.network.receiveSnapshots(snapshots.sink());
   }
 
-  private MvccEngine open(Path directory, EngineListener listener) {
+  private MvccEngine open(Path directory, EngineListener listener, long storeBytes) {
     if (enginesFail) {
       throw new EngineException(EngineException.Kind.IO, "no engine today", null);
     }
-    return Engines.find().provider(engineName).open(EngineConfig.of(directory, listener, pins));
+    return Engines.find()
+        .provider(engineName)
+        .open(EngineConfig.of(directory, listener, pins, storeBytes));
   }
 
   /** Founds a cluster and writes random values, with a compaction in the middle. */

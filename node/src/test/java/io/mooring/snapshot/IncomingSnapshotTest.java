@@ -58,12 +58,12 @@ class IncomingSnapshotTest implements EngineDirectories {
             1, 2, 1, new SnapshotMetadata(new EntryId(2, 1), Configuration.of(1)));
     caller = sender.scheduler.loop("peer");
     SnapshotService.Opener opener =
-        (in, listener) ->
+        (in, listener, bytes) ->
             new MemoryEngineProvider().open(EngineConfig.of(in, listener, sender.pins));
     incoming =
         new IncomingSnapshot(
             sender.scheduler.loop("transfer"),
-            bytes -> StandbyEngine.open(this, opener, cause -> {}),
+            bytes -> StandbyEngine.open(this, opener, cause -> {}, bytes),
             (loop, snapshot) -> Future.succeededFuture(false),
             new InstallMeter());
   }

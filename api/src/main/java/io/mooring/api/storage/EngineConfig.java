@@ -34,17 +34,43 @@ public record EngineConfig(
   /** The backlog is on the heap, and takes at most one part in so many. */
   private static final int BACKLOG_HEAP_PART = 8;
 
-  /** 256 MiB. */
-  public static final long DEFAULT_CACHE_BYTES = 256L << 20;
+  /** The caches of a store of up to 4 GiB, unless the heap is small. */
+  private static final long USUAL_CACHE_BYTES = 256L << 20;
 
-  /** A configuration with the default limits, and a smaller backlog on a small heap. */
+  /** RocksDB's write buffers are a part of its cache, and cannot be much smaller. */
+  private static final long MIN_CACHE_BYTES = 64L << 20;
+
+  private static final int CACHE_STORE_PART = 16;
+  private static final int CACHE_HEAP_PART = 4;
+
+  /** A configuration for a small store. */
   public static EngineConfig of(Path directory, EngineListener listener, PinRegistry pins) {
+    return of(directory, listener, pins, 0);
+  }
+
+  /**
+   * A configuration whose limits follow the heap and the size of the store.
+   *
+   * @param storeBytes approximate size of the data that the engine has, or is about to load
+   */
+  public static EngineConfig of(
+      Path directory, EngineListener listener, PinRegistry pins, long storeBytes) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
     return new EngineConfig(
         directory,
         listener,
         pins,
-        DEFAULT_CACHE_BYTES,
-        Math.min(DEFAULT_MAX_BACKLOG_BYTES, Runtime.getRuntime().maxMemory() / BACKLOG_HEAP_PART),
+        cacheBytesFor(storeBytes, heapBytes),
+        Math.min(DEFAULT_MAX_BACKLOG_BYTES, heapBytes / BACKLOG_HEAP_PART),
         DEFAULT_MAX_BACKLOG_ENTRIES);
+  }
+
+  /**
+   * The heap stands for the memory that the member may use: the JVM derives it from the machine or
+   * the container's limit. A small store gets no more on a large machine, since caches fill up.
+   */
+  static long cacheBytesFor(long storeBytes, long heapBytes) {
+    long wanted = Math.max(USUAL_CACHE_BYTES, storeBytes / CACHE_STORE_PART);
+    return Math.max(MIN_CACHE_BYTES, Math.min(wanted, heapBytes / CACHE_HEAP_PART));
   }
 }

@@ -144,7 +144,12 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     world.witness.opened(this);
     states =
         new SnapshotService(
-            transferLoop, apply, member.shelf, this::openEngine, new Listener(), this);
+            transferLoop,
+            apply,
+            member.shelf,
+            (directory, listener, bytes) -> openEngine(directory, listener),
+            new Listener(),
+            this);
     raft =
         new RaftDriver(
             driverConfig(),

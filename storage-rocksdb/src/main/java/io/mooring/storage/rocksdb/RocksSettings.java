@@ -1,6 +1,8 @@
 package io.mooring.storage.rocksdb;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.mooring.api.storage.ordered.Space;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -57,7 +59,13 @@ final class RocksSettings implements AutoCloseable {
   private static final long LEVEL_BASE_BYTES = 256 * MIB;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
   private static final int BACKGROUND_JOBS = 2;
-  private static final int MAX_OPEN_FILES = 512;
+
+  /** Enough for 512 GiB. A read of a file that is not open costs several reads of the disk. */
+  private static final int MAX_OPEN_FILES = 16_384;
+
+  /** RocksDB gets one part in so many of the files that the process may open. */
+  private static final int OPEN_FILES_PART = 4;
+
   private static final long MAX_MANIFEST_BYTES = 4 * MIB;
   private static final long SYNC_EVERY_BYTES = MIB;
   private static final int CACHE_SHARD_BITS = 4;
@@ -116,7 +124,7 @@ final class RocksSettings implements AutoCloseable {
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
         .setWriteBufferManager(buffers)
         .setAllowConcurrentMemtableWrite(false) // one writer
-        .setMaxOpenFiles(MAX_OPEN_FILES)
+        .setMaxOpenFiles(openFiles(processFileLimit()))
         .setSkipStatsUpdateOnDbOpen(true)
         .setMaxManifestFileSize(MAX_MANIFEST_BYTES)
         // Each new write-ahead log would take 64 MiB at once, which a small disk may not have.
@@ -128,6 +136,21 @@ final class RocksSettings implements AutoCloseable {
         .setKeepLogFileNum(2)
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
+  }
+
+  /**
+   * Returns the files that RocksDB may keep open, for a limit that is negative if there is none.
+   */
+  static int openFiles(long processLimit) {
+    return processLimit < 0
+        ? MAX_OPEN_FILES
+        : (int) Math.min(MAX_OPEN_FILES, processLimit / OPEN_FILES_PART);
+  }
+
+  private static long processFileLimit() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+        ? unix.getMaxFileDescriptorCount()
+        : -1;
   }
 
   private ColumnFamilyOptions family(Space space) {

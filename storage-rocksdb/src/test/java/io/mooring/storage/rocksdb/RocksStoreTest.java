@@ -434,4 +434,11 @@ class RocksStoreTest {
   private static ByteBuffer direct(byte[] bytes) {
     return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
   }
+
+  @Test
+  void openFilesFollowTheLimitOfTheProcess() {
+    assertThat(RocksSettings.openFiles(1_024)).isEqualTo(256);
+    assertThat(RocksSettings.openFiles(1 << 20)).isEqualTo(16_384);
+    assertThat(RocksSettings.openFiles(-1)).isEqualTo(16_384);
+  }
 }
