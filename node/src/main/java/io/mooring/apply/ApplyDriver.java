@@ -33,6 +33,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -101,6 +102,7 @@ public final class ApplyDriver implements Applier {
   private final ApplyMeter meter = new ApplyMeter();
   private final List<ConfigurationChange> configurationChanges = new ArrayList<>();
   private final CompactionWaiters compactionWaiters = new CompactionWaiters();
+  private Prefetcher prefetcher = new Prefetcher(task -> {});
   private @Nullable WriteBatch batch;
   private int batchEntries;
   private long batchBytes;
@@ -147,6 +149,11 @@ public final class ApplyDriver implements Applier {
    */
   public void warnAbove(long durationNs) {
     slowNs = durationNs;
+  }
+
+  /** Sets the threads of the {@link Prefetcher}; without them nothing is read ahead. Any thread. */
+  public void prefetchOn(Executor threads) {
+    loop.execute(() -> prefetcher = new Prefetcher(threads));
   }
 
   /** Returns the newest view. Any thread. */
@@ -304,9 +311,11 @@ public final class ApplyDriver implements Applier {
   private void receive(List<Committed> turn) {
     guarded(
         () -> {
+          prefetcher.beginTurn(turn, engine);
           for (Committed committed : turn) {
             applyAll(committed);
           }
+          prefetcher.endTurn(machine.appliedIndex(), engine.coldReads());
           commit();
         });
   }

@@ -1,5 +1,6 @@
 package io.mooring.server;
 
+import io.mooring.apply.Prefetcher;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
@@ -11,6 +12,9 @@ import io.mooring.tls.HandshakeLimit;
 import io.vertx.core.Deployable;
 import io.vertx.core.Vertx;
 import io.vertx.core.transport.Transport;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,10 +27,11 @@ import java.util.concurrent.TimeUnit;
  *   log           writes and syncs the log
  *   log-files     prepares and deletes segments of the log
  *   apply         runs the state machine and commits to the engine
+ *   prefetch      read keys ahead of the apply thread, only while the store is cold
  *   transfer      reads snapshots for other members, and loads theirs
  * </pre>
  *
- * Tasks on an event loop never block; tasks on the other four threads may.
+ * Tasks on an event loop never block; tasks on the other threads may.
  */
 final class Loops {
 
@@ -42,6 +47,7 @@ final class Loops {
   private final ThreadLoop files;
   private final ThreadLoop apply;
   private final ThreadLoop transfer;
+  private final ThreadPoolExecutor prefetch = prefetchThreads();
 
   private Loops(
       Vertx vertx,
@@ -82,6 +88,25 @@ final class Loops {
             .withTransport(tlsOnPlaintext.over(transport()))
             .build();
     return new Loops(vertx, connections, tlsOnPlaintext, clientLoops, fatal);
+  }
+
+  /** The threads start with their first task, and end after a minute without one. */
+  private static ThreadPoolExecutor prefetchThreads() {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            Prefetcher.THREADS,
+            Prefetcher.THREADS,
+            1,
+            TimeUnit.MINUTES,
+            new ArrayBlockingQueue<>(Prefetcher.THREADS),
+            task -> {
+              Thread thread = new Thread(task, "prefetch");
+              thread.setDaemon(true);
+              return thread;
+            },
+            new ThreadPoolExecutor.DiscardOldestPolicy());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   /** Uses epoll where it loads: it needs fewer system calls for a request than the JDK's NIO. */
@@ -137,12 +162,17 @@ final class Loops {
     return apply;
   }
 
+  Executor prefetch() {
+    return prefetch;
+  }
+
   ThreadLoop transfer() {
     return transfer;
   }
 
   /** Ends the threads after their remaining tasks, and then the event loops. */
   void close() {
+    prefetch.shutdown();
     transfer.close();
     apply.close();
     log.close();

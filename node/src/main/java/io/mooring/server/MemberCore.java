@@ -88,6 +88,7 @@ final class MemberCore {
     quota = storage.quota(config.limits().quotaBytes());
     raft = new RaftVerticle(fatal, this::build);
     apply = new ApplyDriver(loops.apply(), storage.engine(), storage.pins(), raft, fatal);
+    apply.prefetchOn(loops.prefetch());
     apply.warnAbove(config.logs().slow().applyNs());
     disk =
         new DiskSpace(

@@ -58,6 +58,14 @@ public interface MvccEngine extends AutoCloseable {
    */
   boolean maintain();
 
+  /**
+   * Counts the reads of a key by write batches that took so long that they probably waited for the
+   * disk. Reading such keys from a snapshot beforehand makes the batch faster. Apply thread.
+   */
+  default long coldReads() {
+    return 0;
+  }
+
   /** The compact revision below which everything is physically removed; -1 when never compacted. */
   long reclaimedRevision();
 

@@ -8,6 +8,7 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -273,6 +274,15 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
       cachedNewest = engine.newest().get(key);
     }
     return cachedNewest;
+  }
+
+  @Override
+  @Nullable ByteBuffer storedLatest(byte[] key) {
+    StoreView store = view();
+    long beganNs = System.nanoTime();
+    ByteBuffer stored = store.get(Space.LATEST, key);
+    engine.batchRead(System.nanoTime() - beganNs);
+    return stored;
   }
 
   @Override

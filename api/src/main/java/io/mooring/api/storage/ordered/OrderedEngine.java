@@ -40,6 +40,12 @@ public final class OrderedEngine implements MvccEngine {
    */
   private static final int TRIM_ROWS = 1024;
 
+  /** A read from memory takes a few microseconds, one from a fast disk about 100. */
+  private static final long COLD_READ_NS = 50_000;
+
+  /** A slow read after so many fast ones is more likely a pause of the thread than the disk. */
+  private static final int WARM_READS = 8;
+
   private final String name;
   private final EngineConfig config;
   private final OrderedStore store;
@@ -80,6 +86,8 @@ public final class OrderedEngine implements MvccEngine {
   private long writtenBytes;
   private long lastChangeMain;
   private long sequence;
+  private long coldReads;
+  private long fastReadsInARow;
 
   private OrderedEngine(
       String name,
@@ -397,6 +405,23 @@ public final class OrderedEngine implements MvccEngine {
   @Override
   public boolean heapResident() {
     return false;
+  }
+
+  @Override
+  public long coldReads() {
+    return coldReads;
+  }
+
+  /** Takes note of how long a batch has waited for a key from the store. */
+  void batchRead(long tookNs) {
+    if (tookNs <= COLD_READ_NS) {
+      fastReadsInARow++;
+      return;
+    }
+    if (fastReadsInARow < WARM_READS) {
+      coldReads++;
+    }
+    fastReadsInARow = 0;
   }
 
   @Override

@@ -65,6 +65,11 @@ abstract class StoreReads implements VersionReader {
     return engine.cache().newest(key);
   }
 
+  /** Reads the record of a key from {@code latest}. */
+  @Nullable ByteBuffer storedLatest(byte[] key) {
+    return view().get(Space.LATEST, key);
+  }
+
   /** Called when the store has returned the newest change of a key, so that it can be cached. */
   void seen(Row row) {
     engine.cache().offer(row, state().revision());
@@ -117,7 +122,7 @@ abstract class StoreReads implements VersionReader {
    * @return false when the store has none that is visible at the revision
    */
   private boolean showStored(byte[] key, long atRevision, boolean withPayload, VersionSlot slot) {
-    ByteBuffer stored = view().get(Space.LATEST, key);
+    ByteBuffer stored = storedLatest(key);
     if (stored == null) {
       if (highestDead() <= atRevision) {
         return false;

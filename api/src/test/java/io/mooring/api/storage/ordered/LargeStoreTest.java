@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The memory and the work that one step of a transfer takes do not grow with the store. */
-class LargeTransferTest {
+/** The engine with more data than fits into memory. */
+class LargeStoreTest {
 
   private static final byte[] PAYLOAD = {1};
 
@@ -29,6 +29,19 @@ class LargeTransferTest {
 
   private static byte[] key(int number) {
     return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+  }
+
+  @Test
+  void onlySlowReadsCloseToEachOtherCountAsCold() {
+    try (OrderedEngine engine = open()) {
+      for (int read = 1; read <= 1_000; read++) {
+        engine.batchRead(read % 100 == 0 ? 5_000_000 : 2_000);
+      }
+      assertThat(engine.coldReads()).isZero();
+      engine.batchRead(2_000);
+      engine.batchRead(100_000);
+      assertThat(engine.coldReads()).isEqualTo(1);
+    }
   }
 
   @Test

@@ -1,0 +1,105 @@
+package io.mooring.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.machine.Commands;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Keys are read ahead of the apply thread while the store is cold, and only then. */
+class PrefetcherTest {
+
+  @TempDir private Path directory;
+  private final List<String> read = new ArrayList<>();
+  private ApplyFixture member;
+  private long coldReads;
+
+  @BeforeEach
+  void start() {
+    member = new ApplyFixture(directory);
+    Snapshot recording =
+        proxy(
+            Snapshot.class,
+            (self, method, arguments) -> {
+              if (method.getName().equals("get")) {
+                read.add(new String((byte[]) arguments[0], StandardCharsets.UTF_8));
+              }
+              return null;
+            });
+    MvccEngine engine =
+        proxy(
+            MvccEngine.class,
+            (self, method, arguments) ->
+                switch (method.getName()) {
+                  case "coldReads" -> coldReads;
+                  case "snapshot" -> coldReads > 0 ? recording : member.engine.snapshot();
+                  default -> method.invoke(member.engine, arguments);
+                });
+    member.driver = member.newDriver(engine);
+    member.driver.prefetchOn(Runnable::run);
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  @AfterEach
+  void close() {
+    member.engine.close();
+    assertThat(member.fatals).isEmpty();
+  }
+
+  /** Applies puts in one turn, and returns the keys that were read ahead. */
+  private List<String> put(int keys) {
+    read.clear();
+    for (int i = 0; i < keys; i++) {
+      member.add(Commands.put("key" + i, "value"));
+    }
+    member.run();
+    return read;
+  }
+
+  @Test
+  void aFewSlowReadsStartNothing() {
+    coldReads = 10;
+    put(Prefetcher.SAMPLE_ENTRIES);
+    assertThat(put(3)).isEmpty();
+  }
+
+  @Test
+  void keysAreReadAheadUntilTheStoreIsWarm() {
+    coldReads = 100;
+    put(Prefetcher.SAMPLE_ENTRIES);
+    assertThat(put(3)).containsExactly("key1", "key2");
+    put(Prefetcher.ACTIVE_ENTRIES);
+    assertThat(put(3)).isEmpty();
+  }
+
+  @Test
+  void transactionsNameTheKeysThatTheyCompareAndWrite() {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    txn.addCompareBuilder().setKey(ByteString.copyFromUtf8("compared"));
+    txn.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("put"));
+    TxnRequest.Builder nested = txn.addSuccessBuilder().getRequestTxnBuilder();
+    nested
+        .addSuccessBuilder()
+        .getRequestDeleteRangeBuilder()
+        .setKey(ByteString.copyFromUtf8("gone"));
+    Prefetcher.forEachKey(
+        Command.newBuilder().setTxn(txn).build(), key -> read.add(key.toStringUtf8()));
+    assertThat(read).containsExactly("compared", "put", "gone");
+  }
+}
