@@ -1,5 +1,6 @@
 package io.mooring.lease;
 
+import io.mooring.api.internalpb.Command;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
 import io.mooring.error.EtcdError;
@@ -8,6 +9,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
+import io.mooring.machine.CommandCodec;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.raft.Consensus;
@@ -17,8 +19,11 @@ import it.unimi.dsi.fastutil.longs.Long2ObjectOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
@@ -30,6 +35,10 @@ import java.util.function.LongSupplier;
  * all requests that wait, and then moves the deadlines in its {@link Lessor}. A lease is revoked
  * only after a proof that was requested after its deadline. By then each renewal that came in time
  * has been served, so none is overlooked.
+ *
+ * <p>A proof waits until the machine has applied all that is committed, and a delete of a million
+ * keys occupies the machine for seconds. After one tick, renewals therefore bypass the machine: see
+ * {@link #bypassMachine}.
  *
  * <p>Runs on one event loop. The public methods may be called on any thread.
  */
@@ -73,7 +82,13 @@ public final class LeaseExpiry implements LeaseSink {
   private final Lessor lessor;
   private final RevocationWaiters revocationWaiters;
   private ArrayDeque<Request> waiting = new ArrayDeque<>();
+
+  /** The requests of the proof in flight. */
+  private ArrayDeque<Request> proving = new ArrayDeque<>();
+
+  private long proofRequestedNs;
   private boolean proofInFlight;
+  private boolean bypassInFlight;
   private boolean stopped;
 
   /**
@@ -237,6 +252,9 @@ public final class LeaseExpiry implements LeaseSink {
       if (lessor.awaitsProof()) {
         proveLeadership();
       }
+      if (proofInFlight && loop.nowNs() - proofRequestedNs >= timing.tickNs()) {
+        bypassMachine();
+      }
     }
     long nowNs = loop.nowNs();
     revocationWaiters.sweep(nowNs, consensus.view().leases());
@@ -318,6 +336,8 @@ public final class LeaseExpiry implements LeaseSink {
     proofInFlight = true;
     long requestedNs = loop.nowNs();
     ArrayDeque<Request> batch = waiting;
+    proving = batch;
+    proofRequestedNs = requestedNs;
     waiting = new ArrayDeque<>();
     consensus
         .linearizable(loop, requestedNs + timing.requestTimeoutNs())
@@ -340,6 +360,7 @@ public final class LeaseExpiry implements LeaseSink {
 
   private void proofEnded() {
     proofInFlight = false;
+    proving.clear();
     replies.flush();
     proveIfRequestsWait();
   }
@@ -409,6 +430,65 @@ public final class LeaseExpiry implements LeaseSink {
               replies.flush();
               proveIfRequestsWait();
             });
+  }
+
+  /**
+   * Serves renewals while the machine is busy. A majority confirms the leader as usual, and the
+   * commands that the machine still has to apply are searched for grants and revocations. For all
+   * other leases the current view is as good as a newer one (P20): the lessor itself has proposed
+   * the expiries and checkpoints of this term, and has flagged their leases.
+   */
+  private void bypassMachine() {
+    if (bypassInFlight || (proving.isEmpty() && waiting.isEmpty())) {
+      return;
+    }
+    bypassInFlight = true;
+    long term = lessor.term();
+    long requestedNs = loop.nowNs();
+    consensus
+        .unappliedCommands(loop, requestedNs + timing.requestTimeoutNs())
+        .onComplete(done -> bypassInFlight = false)
+        .onSuccess(commands -> serveUnaffected(grantedOrRevoked(commands), term, requestedNs));
+  }
+
+  private static Set<Long> grantedOrRevoked(List<byte[]> commands) {
+    Set<Long> ids = new HashSet<>();
+    for (byte[] command : commands) {
+      Command.BodyCase kind = CommandCodec.kind(command);
+      if (kind == Command.BodyCase.LEASE_GRANT) {
+        ids.add(CommandCodec.decode(command).getLeaseGrant().getID());
+      } else if (kind == Command.BodyCase.LEASE_REVOKE) {
+        ids.add(CommandCodec.decode(command).getLeaseRevoke().getID());
+      }
+    }
+    return ids;
+  }
+
+  /** Serves the renewals from before a confirmation that need nothing from the machine. */
+  private void serveUnaffected(Set<Long> affected, long term, long requestedNs) {
+    if (term != lessor.term() || term != consensus.status().term()) {
+      return;
+    }
+    lessor.observePause();
+    int leases = 0;
+    for (ArrayDeque<Request> queue : List.of(proving, waiting)) {
+      for (Iterator<Request> rest = queue.iterator();
+          rest.hasNext() && leases < timing.turnLeases(); ) {
+        Request request = rest.next();
+        if (request.kind == Kind.RENEW
+            && request.requestedNs - requestedNs < 0
+            && Arrays.stream(request.ids)
+                .noneMatch(id -> affected.contains(id) || lessor.hasCheckpoint(id))) {
+          rest.remove();
+          serve(request);
+          leases += request.ids.length;
+        }
+      }
+    }
+    replies.flush();
+    if (leases >= timing.turnLeases()) {
+      loop.execute(() -> serveUnaffected(affected, term, requestedNs));
+    }
   }
 
   private void serve(Request request) {

@@ -3,6 +3,7 @@ package io.mooring.machine;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
 import io.mooring.machine.mvcc.Validation;
@@ -22,6 +23,24 @@ public final class CommandCodec {
   public static final int HEADER_BYTES = 24;
 
   private CommandCodec() {}
+
+  /** Returns the kind of a command, in a time that does not depend on its size. */
+  public static Command.BodyCase kind(byte[] entry) {
+    CodedInputStream in =
+        CodedInputStream.newInstance(entry, HEADER_BYTES, entry.length - HEADER_BYTES);
+    try {
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        Command.BodyCase kind = Command.BodyCase.forNumber(WireFormat.getTagFieldNumber(tag));
+        if (kind != null) {
+          return kind;
+        }
+        in.skipField(tag);
+      }
+      return Command.BodyCase.BODY_NOT_SET;
+    } catch (IOException e) {
+      throw new IllegalStateException("a committed command does not decode", e);
+    }
+  }
 
   /**
    * Decodes without copying: keys and values refer to the entry's frozen bytes.

@@ -5,6 +5,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.vertx.core.Future;
+import java.util.List;
 
 /**
  * Writes and reads through consensus, for services and background tasks. Any loop may call; futures
@@ -43,6 +44,16 @@ public interface Consensus {
    * @return a view that contains every write acknowledged by any member before this call
    */
   Future<View> linearizable(Loop loop, long deadlineNs);
+
+  /**
+   * Like {@link #linearizable}, but need not wait for the machine. For the leader only.
+   *
+   * @return the encoded commands that are committed but not applied; with {@link #view} they
+   *     contain every write acknowledged by any member before this call
+   */
+  default Future<List<byte[]>> unappliedCommands(Loop loop, long deadlineNs) {
+    return linearizable(loop, deadlineNs).map(List.of());
+  }
 
   /** The newest view of this member. Never blocks. */
   View view();

@@ -14,6 +14,7 @@ import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Configuration;
+import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
 import io.mooring.raft.core.LogRead;
@@ -251,6 +252,32 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       reply.promise().fail(EtcdError.TOO_MANY_REQUESTS.exception());
     }
     return reply.promise().future();
+  }
+
+  @Override
+  public Future<List<byte[]>> unappliedCommands(Loop caller, long deadlineNs) {
+    Promise<List<byte[]>> promise = caller.promise();
+    Reply<View> confirmed = Reply.on(loop);
+    confirmed.promise().future().map(this::commandsAfter).onComplete(promise);
+    long timeoutNs = Math.min(remainingNs(caller, deadlineNs), config.requestTimeoutNs());
+    ReadQueue.Read read =
+        new ReadQueue.Read(confirmed, loop.nowNs() + timeoutNs, EtcdError.TIMEOUT, false);
+    if (stopRequested) {
+      promise.fail(EtcdError.STOPPED.exception());
+    } else if (!readInbox.offer(read)) {
+      promise.fail(EtcdError.TOO_MANY_REQUESTS.exception());
+    }
+    return promise.future();
+  }
+
+  private List<byte[]> commandsAfter(View view) {
+    if (core().softState().role() != Role.Kind.LEADER) {
+      throw EtcdError.NOT_LEADER.exception(); // a follower may lack committed entries
+    }
+    return core().unappliedEntries().stream()
+        .filter(entry -> entry.index() > view.appliedIndex() && entry.kind() == Entry.Kind.COMMAND)
+        .map(Entry::data)
+        .toList();
   }
 
   @Override

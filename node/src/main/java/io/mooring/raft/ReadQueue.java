@@ -47,8 +47,13 @@ final class ReadQueue {
    * @param deadlineNs on the raft loop's clock
    * @param timeoutError the reply after the deadline: it tells the caller's deadline from the
    *     server's timeout
+   * @param waitsForApply false to skip the last stage, and get a view that may be too old
    */
-  record Read(Reply<View> reply, long deadlineNs, EtcdError timeoutError) {
+  record Read(Reply<View> reply, long deadlineNs, EtcdError timeoutError, boolean waitsForApply) {
+
+    Read(Reply<View> reply, long deadlineNs, EtcdError timeoutError) {
+      this(reply, deadlineNs, timeoutError, true);
+    }
 
     boolean isExpired(long nowNs) {
       return nowNs - deadlineNs >= 0;
@@ -111,11 +116,20 @@ final class ReadQueue {
   void confirmed(ReadState answer) {
     Round current = round;
     if (current != null && current.context == answer.context()) {
+      current.reads.removeIf(this::skipsApply);
       confirmed.add(new Confirmed(answer.index(), current.reads));
       round = null;
     } else {
       meter.slowRead();
     }
+  }
+
+  /** Puts a read in front of all others if any view will do for it. */
+  private boolean skipsApply(Read read) {
+    if (!read.waitsForApply) {
+      confirmed.addFirst(new Confirmed(0, new ArrayList<>(List.of(read))));
+    }
+    return !read.waitsForApply;
   }
 
   /** Answers the confirmed reads that a view is new enough for. */

@@ -464,6 +464,11 @@ public final class Raft {
     return role instanceof Leader leader ? leader.firstLackingIndex() : Long.MAX_VALUE;
   }
 
+  /** The committed entries after {@link #appliedIndex}. */
+  public List<Entry> unappliedEntries() {
+    return log.unapplied();
+  }
+
   /** Whether this member leads, and another one receives a snapshot or has not caught up since. */
   public boolean hasSnapshotRecipient() {
     return role instanceof Leader leader && leader.hasSnapshotRecipient();

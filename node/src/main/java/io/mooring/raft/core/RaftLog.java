@@ -184,6 +184,10 @@ final class RaftLog {
     return window.slice(index, to);
   }
 
+  List<Entry> unapplied() {
+    return window.slice(appliedIndex() + 1, committedIndex());
+  }
+
   // Written to disk.
 
   boolean hasUnwritten() {

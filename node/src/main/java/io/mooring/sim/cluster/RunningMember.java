@@ -91,7 +91,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   final SimLoop raftLoop;
   private final SimLoop logLoop;
   private final SimLoop filesLoop;
-  private final SimLoop applyLoop;
+  final SimLoop applyLoop;
   private final SimLoop transferLoop;
   private final SimLoop backgroundLoop;
   private final SimLoop readerLoop;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.internalpb.Command;
@@ -140,6 +142,45 @@ class StandstillTest {
         "the lease ends",
         (TTL_SECONDS + 2) * Settings.SECOND,
         () -> world.truth.leaseGoneNs(LEASE) != null);
+  }
+
+  /** The machine is busy for ten times the lease's TTL, as with a delete of millions of keys. */
+  @Test
+  @Covers({"O10", "P18"})
+  void renewalsAreAnsweredWhileTheLeadersMachineIsBusy() {
+    begin(Settings.calm());
+    Member leader = leaderNow();
+    grant(leader);
+    world.run(ELECTION_TIMEOUT_NS);
+    life(leader).pause(life(leader).applyLoop, 20 * Settings.SECOND);
+    write(leader);
+    for (int second = 0; second < 25; second++) {
+      world.run(Settings.SECOND);
+      assertThat(world.nowNs() - renewedNs).isLessThan(RENEWAL_NS + 300 * Settings.MS);
+    }
+    assertThat(leaderNow()).isSameAs(leader);
+    assertThat(world.truth.leaseGoneNs(LEASE)).isNull();
+  }
+
+  @Test
+  @Covers("P20")
+  void aBusyLeaderDoesNotRenewALeaseThatAFollowerHasRevoked() {
+    begin(Settings.calm());
+    Member leader = leaderNow();
+    grant(leader);
+    world.run(ELECTION_TIMEOUT_NS);
+    life(leader).pause(life(leader).applyLoop, 5 * Settings.SECOND);
+    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(LEASE).build();
+    boolean[] revoked = {false};
+    world.courier.call(
+        world.members().get(leader.id == 1 ? 1 : 0),
+        (life, context) -> life.lease.revoke(context, request),
+        LeaseRevokeResponse.parser(),
+        answer -> revoked[0] = answer.ok());
+    world.await("the revocation", ELECTION_TIMEOUT_NS, () -> revoked[0]);
+    long revokedNs = world.nowNs();
+    world.run(3 * Settings.SECOND);
+    assertThat(renewedNs).isLessThan(revokedNs);
   }
 
   /** Each write to the leader's log takes about a third of an election timeout. */
