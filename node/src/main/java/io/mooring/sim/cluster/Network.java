@@ -179,7 +179,9 @@ final class Network {
     wire.timer(
         1 + random.nextLong(world.settings.delayNs()),
         () -> {
-          if (cut.contains(link) || percent(world.settings.lossPercent())) {
+          // A simulated state has few chunks, so losses alone would hardly ever interrupt one.
+          boolean reset = world.settings.partitions() && connection.isResumable() && percent(25);
+          if (reset || cut.contains(link) || percent(world.settings.lossPercent() / 4)) {
             connection.broken();
           } else {
             to.peerLoop.execute(task);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class Transmission {
 
   private static final int MAX_RESUMES = 5;
-  private static final long RESUME_NS = 100 * Settings.MS;
+  private static final long RESUME_NS = 500 * Settings.MS;
 
   private final Network network;
   private final RunningMember from;
@@ -155,6 +155,10 @@ final class Transmission {
       suspendReceiver();
     }
     from.peerLoop.timer(RESUME_NS, () -> connect(state));
+  }
+
+  boolean isResumable() {
+    return window.isResumable();
   }
 
   boolean isTo(Member member) {

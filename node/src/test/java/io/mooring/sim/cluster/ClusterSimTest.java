@@ -81,7 +81,13 @@ class ClusterSimTest {
       assertThat(counts.keySet()).containsAll(PAIRS);
       assertThat(counts)
           .containsKeys(
-              "installed", "compaction", "lost", "doubled", "power loss", "canceled transfer");
+              "installed",
+              "compaction",
+              "lost",
+              "doubled",
+              "power loss",
+              "canceled transfer",
+              "resumed transfer");
     }
   }
 
