@@ -53,6 +53,10 @@ final class SnapshotFiles {
     this.disk = disk;
   }
 
+  Path directory() {
+    return directory;
+  }
+
   long bytesOnDisk() {
     return bytesOnDisk;
   }

@@ -137,7 +137,9 @@ final class SnapshotWriter {
       // Some I/O exceptions have no message except a file name; their class says what happened.
       boolean withoutReason = e instanceof FileSystemException named && named.getReason() == null;
       String why = withoutReason ? e.toString() : e.getMessage();
-      fail(new EngineException(Kind.IO, "cannot write a snapshot file: " + why, e));
+      fail(
+          new EngineException(
+              Kind.IO, "cannot write a snapshot file in " + files.directory() + ": " + why, e));
     } catch (Throwable e) { // any fault must be reported before the thread ends
       fail(new EngineException(Kind.IO, "snapshot writer failed: " + e, e));
     }

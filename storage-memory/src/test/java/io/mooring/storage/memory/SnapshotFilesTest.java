@@ -145,7 +145,8 @@ class SnapshotFilesTest {
       put(engine, index + 1);
       assertThatThrownBy(engine::sync)
           .isInstanceOf(EngineException.class)
-          .hasMessageContaining("injected at " + step);
+          .hasMessageContaining("injected at " + step)
+          .hasMessageContaining(directory.toString());
       assertThat(engine.durableIndex()).isEqualTo(index);
       assertThatThrownBy(engine::begin).hasMessageContaining("injected at " + step);
       assertThatThrownBy(engine::sync).hasMessageContaining("injected at " + step);
