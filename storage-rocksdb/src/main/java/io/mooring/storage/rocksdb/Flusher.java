@@ -87,7 +87,7 @@ final class Flusher {
 
   void start(Listener listener) {
     this.listener = listener;
-    thread.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+    thread.scheduleWithFixedDelay(guarded(this::poll), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
   }
 
   /** The fault that stopped all writes, or null. */
@@ -107,7 +107,7 @@ final class Flusher {
   void startFlush() {
     if (wanted.compareAndSet(false, true)) {
       try {
-        thread.execute(this::flush);
+        thread.execute(guarded(this::flush));
       } catch (RejectedExecutionException e) {
         // The store is closing, which also flushes.
       }
@@ -117,7 +117,7 @@ final class Flusher {
   /** Flushes and waits for the end of the flush. Throws the fault of the store if there is one. */
   void sync() {
     try {
-      thread.submit(this::flush).get();
+      thread.submit(guarded(this::flush)).get();
     } catch (RejectedExecutionException | CancellationException e) {
       throw errors.closed();
     } catch (InterruptedException e) {
@@ -130,6 +130,20 @@ final class Flusher {
     if (cause != null) {
       throw cause;
     }
+  }
+
+  /**
+   * Makes a task report what it throws. The executor would keep that in a future which no code
+   * reads, and would never repeat the task.
+   */
+  private Runnable guarded(Runnable task) {
+    return () -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        fail(errors.unexpected(e));
+      }
+    };
   }
 
   private void flush() {

@@ -46,6 +46,11 @@ final class RocksErrors {
         null);
   }
 
+  /** A failure that does not come from RocksDB, such as a defect. */
+  EngineException unexpected(Throwable cause) {
+    return new EngineException(Kind.IO, "RocksDB in " + directory + ": " + cause, cause);
+  }
+
   /** The exception for every use after close. */
   EngineException closed() {
     return new EngineException(Kind.CLOSED, "RocksDB in " + directory + " is closed", null);

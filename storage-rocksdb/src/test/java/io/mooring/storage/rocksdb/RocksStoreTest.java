@@ -46,6 +46,7 @@ class RocksStoreTest {
 
   private final BlockingQueue<Long> durable = new LinkedBlockingQueue<>();
   private final BlockingQueue<EngineException> failures = new LinkedBlockingQueue<>();
+  private volatile Runnable afterFlush = () -> {};
   private RocksStore store;
 
   @BeforeEach
@@ -56,6 +57,7 @@ class RocksStoreTest {
           @Override
           public void durable(long sequence) {
             durable.add(sequence);
+            afterFlush.run();
           }
 
           @Override
@@ -107,6 +109,18 @@ class RocksStoreTest {
       reader.join();
     }
     assertThat(missed).isEmpty();
+  }
+
+  @Test
+  @Covers("J8")
+  void anUnexpectedErrorInAFlushIsReported() throws InterruptedException {
+    afterFlush =
+        () -> {
+          throw new IllegalStateException("a defect");
+        };
+    put(Space.LATEST, "a", "1");
+    store.startFlush();
+    assertThat(failures.poll(30, TimeUnit.SECONDS)).hasMessageContaining("a defect");
   }
 
   @Test
