@@ -260,6 +260,12 @@ public final class SimFileStore implements FileStore {
       pending.clear();
     }
 
+    /** After a failed sync the kernel gives pending writes up, so a second sync succeeds. */
+    void dropPending(SplittableRandom random) {
+      bytes = Arrays.copyOf(afterCrash(random).bytes, size);
+      sync();
+    }
+
     Inode afterCrash(SplittableRandom random) {
       byte[] kept = durable.clone();
       for (Write write : pending) {
@@ -337,6 +343,9 @@ public final class SimFileStore implements FileStore {
       checkOpen();
       step(
           () -> {
+            if (syncs + 1 == failSync) {
+              inode.dropPending(random);
+            }
             failSyncIfPlanned();
             inode.sync();
           });

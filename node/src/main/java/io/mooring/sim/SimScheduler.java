@@ -45,7 +45,7 @@ public final class SimScheduler {
 
   /** Creates a loop that uses the scheduler's clock. */
   public SimLoop loop(String name) {
-    return loop(name, 0);
+    return loop(name, 0, 0);
   }
 
   /**
@@ -53,9 +53,10 @@ public final class SimScheduler {
    *
    * @param driftPpm how much faster the loop's clock runs, in parts per million; negative if it
    *     runs slower
+   * @param originNs the loop's time when the scheduler's time is 0
    */
-  public SimLoop loop(String name, long driftPpm) {
-    SimLoop loop = new SimLoop(name, driftPpm);
+  public SimLoop loop(String name, long driftPpm, long originNs) {
+    SimLoop loop = new SimLoop(name, driftPpm, originNs);
     loops.add(loop);
     return loop;
   }
@@ -160,14 +161,16 @@ public final class SimScheduler {
 
     private final String name;
     private final long driftPpm;
+    private final long originNs;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private boolean dead;
     private long pausedUntilNs;
     private LongSupplier slownessNs = () -> 0;
 
-    private SimLoop(String name, long driftPpm) {
+    private SimLoop(String name, long driftPpm, long originNs) {
       this.name = name;
       this.driftPpm = driftPpm;
+      this.originNs = originNs;
     }
 
     @Override
@@ -201,7 +204,7 @@ public final class SimScheduler {
 
     @Override
     public long nowNs() {
-      return nowNs + nowNs / 1_000_000 * driftPpm;
+      return originNs + nowNs + nowNs / 1_000_000 * driftPpm;
     }
 
     /** Pauses the loop; tasks that arrive in the meantime wait. */

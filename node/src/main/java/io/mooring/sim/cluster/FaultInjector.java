@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.raft.core.Message;
 import io.mooring.sim.SimScheduler.SimLoop;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -18,6 +19,9 @@ final class FaultInjector {
 
   private static final long DOWN_NS = 8 * Settings.SECOND;
 
+  /** Enough for an election, if the other members are able to hold one. */
+  private static final long DEPOSE_NS = 2_500 * Settings.MS;
+
   private final World world;
   private final SplittableRandom random;
   private final SimLoop loop;
@@ -29,8 +33,14 @@ final class FaultInjector {
     this.loop = world.scheduler.loop("trouble");
   }
 
+  /** Some runs begin with a change of leaders alone, which other faults would mostly prevent. */
   void start() {
-    later();
+    if (world.settings.partitions() && random.nextInt(3) == 0) {
+      loop.timer(DEPOSE_NS, this::depose);
+      loop.timer(2 * DEPOSE_NS, this::later);
+    } else {
+      later();
+    }
   }
 
   /** Ends all faults and restarts the members that are down. */
@@ -113,12 +123,29 @@ final class FaultInjector {
           fill(victim);
         }
       }
-      default -> {}
+      case 11 -> {
+        if (settings.fileCrashes() && victim.up()) {
+          victim.disk.crashAtCall = victim.disk.calls() + 1 + random.nextInt(8);
+        }
+      }
+      case 12 -> {
+        if (settings.partitions() && random.nextBoolean()) {
+          depose();
+        }
+      }
+      default -> {
+        RunningMember life = victim.life();
+        if (settings.pauses() && life != null) {
+          world.fault("pause");
+          life.clientLoop.pause(random.nextLong(PAUSE_NS)); // its queue of watch events overflows
+        }
+      }
     }
     for (Member member : world.members()) {
       if (!member.up() && !member.comesBack) {
         member.comesBack = true;
-        loop.timer(random.nextLong(DOWN_NS), () -> comeBack(member));
+        loop.timer(
+            random.nextLong(random.nextBoolean() ? DOWN_NS : PAUSE_NS), () -> comeBack(member));
       }
     }
   }
@@ -235,6 +262,58 @@ final class FaultInjector {
       victim.diskFull = false;
       victim.disk.capacityBytes = Long.MAX_VALUE;
     }
+  }
+
+  // Faults at moments that chance alone seldom hits.
+
+  /**
+   * Keeps a leader cut off until another one has committed. It then returns with entries that no
+   * other member has.
+   */
+  private void depose() {
+    Member leader = leader();
+    if (leader != null) {
+      world.fault("partition");
+      keepIsolated(leader, world.truth.last().term(), world.nowNs() + DEPOSE_NS);
+    }
+  }
+
+  private void keepIsolated(Member leader, long term, long untilNs) {
+    if (over || world.truth.last().term() > term || world.nowNs() > untilNs) {
+      world.network.heal();
+      return;
+    }
+    if (world.members().stream()
+        .anyMatch(other -> other != leader && !world.network.isCut(leader.id, other.id))) {
+      world.network.isolate(leader);
+    }
+    loop.timer(Settings.MS, () -> keepIsolated(leader, term, untilNs));
+  }
+
+  /** Restarts a member, sometimes, right after it has voted and before it writes again. */
+  void sends(RunningMember life, Message message) {
+    boolean votes =
+        message instanceof Message.VoteReply reply && reply.granted() && !reply.isPreVote();
+    if (votes && world.settings.crashes() && random.nextInt(5) == 0) {
+      loop.execute(
+          () -> {
+            if (!over && life.member.life() == life) {
+              world.count("crash after a vote");
+              world.crash(life.member, true);
+              world.start(life.member);
+            }
+          });
+    }
+  }
+
+  /** Offers a member the same snapshot again later, as a sender does that got no answer. */
+  void installed(RunningMember life, Message.InstallSnapshot snapshot) {
+    life.peerLoop.timer(
+        random.nextLong(2 * Settings.SECOND),
+        () -> {
+          world.count("old snapshot");
+          var ignored = life.raft.received(life.peerLoop, snapshot);
+        });
   }
 
   /** Kills the leader, sometimes, while another member loads a snapshot. */

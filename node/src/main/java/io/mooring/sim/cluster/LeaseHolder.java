@@ -11,8 +11,11 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.error.EtcdError;
 import io.mooring.error.WireError;
+import io.mooring.raft.core.EntryId;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.ReplyStream;
 import io.vertx.core.Promise;
@@ -21,13 +24,16 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A client that uses leases. It grants a lease, attaches a key, renews the lease for a while, and
+ * A client that uses leases. It grants a lease, attaches keys, renews the lease for a while, and
  * then revokes it or lets it expire. The final check uses the simulator's time and allows for the
  * drift of members' clocks.
  */
 final class LeaseHolder {
 
   private static final int TTL_SECONDS = 3;
+
+  /** Keys differ only behind this prefix, which is longer than a key of LMDB and a disk sector. */
+  private static final String PREFIX = "held/" + "-".repeat(1_100);
 
   private final World world;
   private final SplittableRandom random;
@@ -80,17 +86,19 @@ final class LeaseHolder {
           if (answer.ok()) {
             all.add(lease);
             lease.renewals.add(new Renewal(askedNs, answer.get().getTTL()));
-            attach(lease);
+            for (int key = random.nextInt(3); key >= 0; key--) {
+              attach(lease, lease.id + "/" + key);
+            }
             hold(lease, random.nextInt(8));
           }
         });
   }
 
-  private void attach(Held lease) {
+  private void attach(Held lease, String name) {
     PutRequest request =
         PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("held/" + lease.id))
-            .setValue(ByteString.copyFromUtf8("held by " + lease.id))
+            .setKey(ByteString.copyFromUtf8(PREFIX + name))
+            .setValue(ByteString.copyFromUtf8("held by " + name))
             .setLease(lease.id)
             .build();
     world.courier.call(
@@ -107,8 +115,14 @@ final class LeaseHolder {
     world.courier.loop.timer(
         late ? ttlNs + random.nextLong(200 * Settings.MS) : random.nextLong(ttlNs * 2 / 3),
         () -> {
+          if (stopped) {
+            return;
+          }
           if (times > 0) {
             renew(lease, world.anyMember());
+            if (random.nextInt(8) == 0) {
+              expireInOldTerm(lease);
+            }
             hold(lease, times - 1);
           } else if (random.nextInt(3) == 0) {
             revoke(lease);
@@ -133,6 +147,18 @@ final class LeaseHolder {
             lease.renewals.add(new Renewal(askedNs, answer.get().getTTL()));
           }
         });
+  }
+
+  /** Proposes the expiry of a former leader, which has been delayed and must be ignored (L5). */
+  private void expireInOldTerm(Held lease) {
+    EntryId last = world.truth.last();
+    ExpireLeases.Builder expiry =
+        ExpireLeases.newBuilder().setTerm(last.term() - 1).setAsOf(last.index()).addIds(lease.id);
+    Command command = Command.newBuilder().setExpireLeases(expiry).build();
+    world.courier.ask(
+        world.anyMember(),
+        (life, context) -> life.raft.propose(context.loop(), command, context.deadlineNs()),
+        answer -> {});
   }
 
   /** A stream that ends with its first reply. */
@@ -191,7 +217,7 @@ final class LeaseHolder {
         world.anyMember(),
         (life, context) -> life.lease.revoke(context, request),
         LeaseRevokeResponse.parser(),
-        answer -> {});
+        answer -> renew(lease, world.anyMember()));
   }
 
   /**

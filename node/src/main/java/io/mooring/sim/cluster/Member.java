@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.log.LogConfig;
 import io.mooring.raft.core.Configuration;
 import io.mooring.sim.SimFileStore;
 import java.nio.file.Path;
@@ -11,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * the votes and acknowledgements that the process sent.
  */
 final class Member {
+
+  private static final long DAY_NS = 86_400 * Settings.SECOND;
 
   final long id;
   final World world;
@@ -68,6 +71,16 @@ final class Member {
     this.disk = new SimFileStore(random.nextLong());
     long drift = world.settings.driftPpm();
     this.driftPpm = drift == 0 ? 0 : random.nextLong(-drift, drift + 1);
+  }
+
+  LogConfig logConfig() {
+    long bytes = world.settings.segmentBytes();
+    return new LogConfig(RunningMember.CLUSTER, id, bytes, bytes, random.split()::nextLong);
+  }
+
+  /** Returns where the clock of a new process begins. Clocks of two processes are unrelated. */
+  long nextClockOriginNs() {
+    return random.nextLong(1_000 * DAY_NS);
   }
 
   /** Returns the time that the next load of a received snapshot takes. */

@@ -39,6 +39,7 @@ final class Network {
   private final Set<Link> cut = new HashSet<>();
   private final Map<Link, Long> lastArrivalNs = new HashMap<>();
   private final List<Transmission> transmissions = new ArrayList<>();
+
   private boolean calm;
 
   /** One direction of the link between two members. */
@@ -56,7 +57,7 @@ final class Network {
       unreachable(message);
       return;
     }
-    deliverLater(message);
+    deliverLater(shortened(message));
     // A stream between members never duplicates a message. Duplicates arise only when a member
     // sends a message again, and it never does so with a proposal, which would be written twice.
     boolean again = message.kind() != Message.Kind.PROPOSE;
@@ -64,6 +65,30 @@ final class Network {
       world.fault("doubled");
       deliverLater(message);
     }
+  }
+
+  /**
+   * Drops the entries of some appends that follow an entry of an older term, as if the leader had
+   * sent them in a second message, which was lost. The follower then gets the commit index while
+   * its log may still end with entries of another leader.
+   */
+  private Message shortened(Message message) {
+    if (message instanceof Message.AppendEntries append
+        && append.previous().term() < append.term()
+        && append.previous().index() < append.commitIndex()
+        && world.settings.partitions()
+        && percent(70)) {
+      world.count("append without its entries");
+      return new Message.AppendEntries(
+          append.from(),
+          append.to(),
+          append.term(),
+          append.previous(),
+          List.of(),
+          append.commitIndex(),
+          append.commitOnly());
+    }
+    return message;
   }
 
   private boolean percent(int chance) {

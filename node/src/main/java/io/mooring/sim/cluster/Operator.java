@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Operator {
 
-  private static final long PAUSE_NS = 3 * Settings.SECOND;
+  private static final long PAUSE_NS = 2 * Settings.SECOND;
   private static final int MOST_MEMBERS = 7;
 
   private final World world;
@@ -74,7 +74,11 @@ final class Operator {
   }
 
   private void compact(Member asked) {
-    long revision = Math.max(1, world.truth.revision() - random.nextLong(30));
+    // A delete at exactly the compacted revision must stay, although older ones go (M5).
+    long revision =
+        random.nextBoolean()
+            ? world.truth.lastDeleteRevision()
+            : Math.max(1, world.truth.revision() - random.nextLong(30));
     CompactionRequest request =
         CompactionRequest.newBuilder()
             .setRevision(revision)

@@ -9,11 +9,13 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
 import io.mooring.raft.core.Message;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Checks the rules of Raft during a run. It observes every message that a member sends, every step
@@ -28,6 +30,9 @@ final class RaftInvariants {
 
   /** Members that voted for a candidate in a term, by term and candidate. */
   private final Map<EntryId, Set<Long>> votes = new HashMap<>();
+
+  /** The last entry of a candidate, by term and candidate. */
+  private final Map<EntryId, EntryId> lastOfCandidate = new HashMap<>();
 
   /** Highest index that a member acknowledged to the leader of a term, by term and member. */
   private final Map<EntryId, Long> acked = new HashMap<>();
@@ -71,8 +76,10 @@ final class RaftInvariants {
     member.sentTerm = Math.max(member.sentTerm, message.term());
     if (message instanceof Message.VoteRequest request) {
       votes(member, request.term(), member.id, durable);
+      lastOfCandidate.put(new EntryId(request.term(), member.id), request.last());
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
       votes(member, reply.term(), reply.to(), durable);
+      chooses(life, reply);
     } else if (message instanceof Message.Appended ack) {
       acknowledges(life, ack);
     } else if (message instanceof Message.AppendEntries append) {
@@ -101,19 +108,13 @@ final class RaftInvariants {
   /** Checks that a quorum answered a heartbeat that was sent after the read had arrived (R13). */
   private void confirmsRead(RunningMember life, Message.ReadIndexReply reply) {
     Long arrivedNs = readNs.get(new Round(reply.to(), reply.term(), reply.context()));
-    List<Long> voters = life.apply.view().membership().voters();
-    long answered =
-        voters.stream()
-            .filter(
-                voter ->
-                    voter == life.member.id
-                        || arrivedNs != null
-                            && answeredNs.getOrDefault(new EntryId(reply.term(), voter), -1L)
-                                >= arrivedNs)
-            .count();
-    that(
-        2 * (answered + slack()) > voters.size(),
-        () -> "R13 " + life.member + " confirms a read with " + answered + " of " + voters);
+    quorum(
+        life,
+        "R13 %s confirms a read",
+        voter ->
+            voter == life.member.id
+                || arrivedNs != null
+                    && answeredNs.getOrDefault(new EntryId(reply.term(), voter), -1L) >= arrivedNs);
   }
 
   /** Returns whether a message relies on a durable term, vote or entry. */
@@ -134,6 +135,18 @@ final class RaftInvariants {
     voter.votedTerm = term;
     voter.votedFor = candidate;
     votes.computeIfAbsent(new EntryId(term, candidate), key -> new HashSet<>()).add(voter.id);
+  }
+
+  /** Checks that a voter's log does not continue the candidate's in the same term (R7). */
+  private void chooses(RunningMember life, Message.VoteReply vote) {
+    EntryId theirs = lastOfCandidate.get(new EntryId(vote.term(), vote.to()));
+    EntryId own = life.log.last();
+    // While a vote waits for the disk, the leader of a later term may send further entries.
+    boolean laterTerm = life.log.hardState().term() > vote.term();
+    that(
+        theirs != null
+            && (laterTerm || own.term() != theirs.term() || own.index() <= theirs.index()),
+        () -> "R7 " + life.member + " has " + own + " and votes for a log up to " + theirs);
   }
 
   private void acknowledges(RunningMember life, Message.Appended ack) {
@@ -162,14 +175,8 @@ final class RaftInvariants {
     world.count("leader");
     world.trace.note("member %d leads in term %d", member.id, term);
     RunningMember life = java.util.Objects.requireNonNull(member.life());
-    List<Long> voters = life.apply.view().membership().voters();
-    long granted =
-        votes.getOrDefault(new EntryId(term, member.id), Set.of()).stream()
-            .filter(voters::contains)
-            .count();
-    that(
-        2 * (granted + slack()) > voters.size(),
-        () -> "R1 " + member + " leads term " + term + " with " + granted + " votes of " + voters);
+    quorum(
+        life, "R1 %s leads", votes.getOrDefault(new EntryId(term, member.id), Set.of())::contains);
     EntryId last = world.truth.last();
     that(
         last.term() >= term || life.raft.status().lastIndex() >= last.index(),
@@ -177,12 +184,28 @@ final class RaftInvariants {
   }
 
   /**
-   * Returns how many votes or acknowledgements a quorum may lack in these checks. The checks use
-   * the state machine's table of members, which may be one change ahead of the configuration in the
-   * Raft core.
+   * Checks that a majority of the voters supports a leader's decision. The Raft core may have
+   * applied a change of the members in the same step, so the voters before and after that change
+   * both count.
+   *
+   * @param decision the beginning of the message, with {@code %s} for the leader
    */
-  private int slack() {
-    return world.settings.membership() ? 1 : 0;
+  private void quorum(RunningMember life, String decision, Predicate<Long> supports) {
+    RaftStatus status = before.getOrDefault(life.member, life.raft.status());
+    Collection<List<Long>> possible =
+        world.truth.voters(status.appliedIndex(), life.apply.view().appliedIndex());
+    that(
+        possible.stream()
+            .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size()),
+        () ->
+            decision.formatted(life.member) + " without a majority of " + possible + ": " + status);
+  }
+
+  /** Checks that a member loads only a snapshot that is newer than its state (R24). */
+  void loads(RunningMember life, EntryId snapshot) {
+    that(
+        snapshot.index() > life.apply.view().appliedIndex(),
+        () -> "R24 " + life.member + " loads the old snapshot of " + snapshot);
   }
 
   /** Checks that all members have the same entry at an index and term (R5). */
@@ -206,7 +229,7 @@ final class RaftInvariants {
         continue;
       }
       RaftStatus now = life.raft.status();
-      RaftStatus old = before.put(member, now);
+      RaftStatus old = before.putIfAbsent(member, now);
       if (old == null || old == now) {
         continue;
       }
@@ -218,9 +241,13 @@ final class RaftInvariants {
       that(now.appliedIndex() <= now.commitIndex(), () -> "R9 " + member + " applied too much");
       that(now.commitIndex() <= now.lastIndex(), () -> "R9 " + member + " commits what it lacks");
       boolean led = old.leaderId() == member.id && old.term() == now.term();
+      that(
+          led || now.leaderId() != member.id || now.lastIndex() > old.lastIndex(),
+          () -> "R12 " + member + " begins term " + now.term() + " without an entry");
       if (led && now.commitIndex() > old.commitIndex()) {
         commits(life, now);
       }
+      before.put(member, now);
     }
   }
 
@@ -233,27 +260,14 @@ final class RaftInvariants {
     that(
         beginning != null && status.commitIndex() >= beginning,
         () -> "R10 " + life.member + " commits only older terms: " + status);
-    List<Long> voters = life.apply.view().membership().voters();
-    long have =
-        voters.stream()
-            .filter(
-                voter ->
-                    voter == life.member.id
-                        ? life.log.last().index() >= status.commitIndex()
-                        : acked.getOrDefault(new EntryId(status.term(), voter), 0L)
-                            >= status.commitIndex())
-            .count();
-    that(
-        2 * (have + slack()) > voters.size(),
-        () ->
-            "R10 "
-                + life.member
-                + " commits "
-                + status.commitIndex()
-                + " with "
-                + have
-                + " of "
-                + voters);
+    quorum(
+        life,
+        "R10 %s commits",
+        voter ->
+            voter == life.member.id
+                ? life.log.last().index() >= status.commitIndex()
+                : acked.getOrDefault(new EntryId(status.term(), voter), 0L)
+                    >= status.commitIndex());
   }
 
   // Recovery.

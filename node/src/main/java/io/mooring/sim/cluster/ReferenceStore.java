@@ -1,6 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.WriteBatch;
@@ -9,6 +10,7 @@ import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
+import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.CommandEntry;
@@ -16,7 +18,10 @@ import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +38,11 @@ final class ReferenceStore implements AutoCloseable {
   private final List<Entry> entries = new ArrayList<>();
   private final List<Long> hashes = new ArrayList<>();
   private final List<@Nullable Outcome> outcomes = new ArrayList<>();
+  private final List<Long> revisions = new ArrayList<>();
+
+  /** The voters from a log index on. */
+  private final TreeMap<Long, List<Long>> voters = new TreeMap<>(Map.of(0L, List.of()));
+
   private long hashesCompared;
   private long outcomesCompared;
 
@@ -69,6 +79,7 @@ final class ReferenceStore implements AutoCloseable {
       return false;
     }
     that(index == entries.size() + 1, () -> "R26 committed " + index + " after " + entries.size());
+
     entries.add(entry);
     byte[] data = CommandEntry.command(entry);
     if (data == null) {
@@ -82,6 +93,11 @@ final class ReferenceStore implements AutoCloseable {
       machine.commit(batch);
     }
     hashes.add(machine.stateHash());
+    revisions.add(machine.revision());
+    List<Long> now = machine.membership().voters();
+    if (!now.equals(voters.lastEntry().getValue())) {
+      voters.put(index, now);
+    }
     return true;
   }
 
@@ -104,6 +120,10 @@ final class ReferenceStore implements AutoCloseable {
       that(
           hash == hashes.get((int) index - 1),
           () -> "P25 member " + memberId + " has another state at index " + index);
+      that(
+          view.revision() == revisions.get((int) view.appliedIndex() - 1),
+          () ->
+              "M7 member " + memberId + " has revision " + view.revision() + " at index " + index);
       hashesCompared++;
     }
   }
@@ -128,14 +148,50 @@ final class ReferenceStore implements AutoCloseable {
   }
 
   /**
-   * Reads a member's whole store and checks that its content matches the stored checksums (M10).
+   * Reads a member's whole store and checks that its content matches the stored checksums (M10),
+   * and that it has every change from the compacted revision on (M5).
    */
   void content(long memberId, View view) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       that(
           StateHash.content(snapshot).equals(StateHash.restore(snapshot).sums()),
           () -> "M10 member " + memberId + " stores something else than it says");
+      history(memberId, snapshot);
     }
+  }
+
+  private void history(long memberId, Snapshot snapshot) {
+    long from = Math.max(1, snapshot.state().compactRevision());
+    long to = snapshot.state().revision();
+    try (ChangeCursor stored = snapshot.changes(from, to)) {
+      for (Change change : changes()) {
+        if (change.revision() >= from && change.revision() <= to) {
+          that(
+              stored.next()
+                  && stored.modRevision() == change.revision()
+                  && stored.tombstone() == (change.value() == null),
+              () -> "M5 member " + memberId + ", compacted at " + from + ", lacks " + change);
+        }
+      }
+    }
+  }
+
+  /** Returns each set of voters that was in force at some index of a range, the ends included. */
+  Collection<List<Long>> voters(long fromIndex, long toIndex) {
+    return voters.subMap(voters.floorKey(fromIndex), true, toIndex, true).values();
+  }
+
+  AuthTable auth() {
+    return machine.view(engine).auth();
+  }
+
+  /** Returns the revision of the newest delete, or 1 if there is none. */
+  long lastDeleteRevision() {
+    return changes().stream()
+        .filter(change -> change.value() == null)
+        .mapToLong(Change::revision)
+        .max()
+        .orElse(1);
   }
 
   /** Returns the id of the last committed entry. */

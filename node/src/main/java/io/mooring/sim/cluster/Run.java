@@ -131,6 +131,7 @@ final class Run {
     world.clients.forEach(Client::start);
     world.followers.forEach(WatchingClient::start);
     world.leaseHolder.start();
+    world.permissions.start();
     world.operator.start();
     world.trouble.start();
     world.run(lengthNs);
@@ -151,6 +152,7 @@ final class Run {
   private void heal() {
     world.trouble.end();
     world.operator.stop();
+    world.permissions.stop();
     world.leaseHolder.stop();
     world.followers.forEach(WatchingClient::stay);
     world.run(5 * Settings.SECOND);
@@ -246,6 +248,7 @@ final class Run {
     long last = world.truth.last().index();
     for (Member member : world.members()) {
       member.stopped();
+      BitRot.check(member);
       world.start(member);
     }
     world.await(

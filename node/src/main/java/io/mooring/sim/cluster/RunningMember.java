@@ -80,7 +80,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("NullAway.Init") // open() sets the fields
 final class RunningMember implements AppliedListener, RaftTransport, SnapshotService.Carrier {
 
-  private static final long CLUSTER = 11;
+  static final long CLUSTER = 11;
 
   final Member member;
   final World world;
@@ -88,6 +88,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   final ReplyBudget budget = new ReplyBudget(64 << 20);
   private final List<SimLoop> loops = new ArrayList<>();
 
+  private final long clockOriginNs;
   final SimLoop raftLoop;
   private final SimLoop logLoop;
   private final SimLoop filesLoop;
@@ -119,6 +120,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   RunningMember(Member member) {
     this.member = member;
     this.world = member.world;
+    this.clockOriginNs = member.nextClockOriginNs();
     raftLoop = loop("raft");
     logLoop = loop("log");
     filesLoop = loop("files");
@@ -141,6 +143,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     MvccEngine engine = openStores();
     apply = new ApplyDriver(applyLoop, engine, pins, this, this::fatal);
     world.truth.published(member.id, apply.view());
+    world.truth.content(member.id, apply.view());
     world.witness.opened(this);
     states =
         new SnapshotService(
@@ -169,13 +172,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   }
 
   private MvccEngine openStores() {
-    LogConfig config =
-        new LogConfig(
-            CLUSTER,
-            member.id,
-            world.settings.segmentBytes(),
-            world.settings.segmentBytes(),
-            member.random.split()::nextLong);
+    LogConfig config = member.logConfig();
     try {
       boolean exists = SegmentLog.exists(member.disk);
       if (exists) {
@@ -374,13 +371,14 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     for (Message message : messages) {
       world.witness.sends(this, message);
       world.network.send(message);
+      world.trouble.sends(this, message);
     }
   }
 
   @Override
   public long connectedNs(long to) {
     boolean down = world.settings.linksKnow() && world.network.isCut(member.id, to);
-    return down ? -1 : raftLoop.nowNs();
+    return down ? -1 : world.nowNs();
   }
 
   @Override
@@ -395,7 +393,13 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
 
   @Override
   public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
-    return raft.received(caller, snapshot);
+    return raft.received(caller, snapshot)
+        .onSuccess(
+            installed -> {
+              if (installed) {
+                world.trouble.installed(this, snapshot);
+              }
+            });
   }
 
   // The end.
@@ -467,7 +471,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   }
 
   private SimLoop loop(String name) {
-    SimLoop loop = world.scheduler.loop(name + "-" + member.id, member.driftPpm);
+    SimLoop loop = world.scheduler.loop(name + "-" + member.id, member.driftPpm, clockOriginNs);
     loops.add(loop);
     return loop;
   }
@@ -522,6 +526,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     @Override
     public Future<Void> load(Loop caller, SnapshotMetadata transfer) {
       world.count("loading");
+      world.witness.loads(RunningMember.this, transfer.last());
       world.trouble.loads();
       Promise<Void> begins = caller.promise();
       raftLoop.timer(member.nextLoadingNs(), begins::complete);

@@ -8,7 +8,6 @@ import io.mooring.check.Operation.Outcome;
 import io.mooring.error.EtcdException;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.CallContext;
-import io.mooring.service.Credentials;
 import io.mooring.sim.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.util.SplittableRandom;
@@ -87,7 +86,8 @@ final class Transport {
   private <R> void serve(
       RunningMember life, BiFunction<RunningMember, CallContext, Future<R>> ask, Once<R> once) {
     long deadlineNs = life.clientLoop.nowNs() + TIMEOUT_NS;
-    CallContext context = new CallContext(life.clientLoop, deadlineNs, Credentials.NONE, false);
+    CallContext context =
+        new CallContext(life.clientLoop, deadlineNs, PermissionClient.ROOT, false);
     ask.apply(life, context)
         .onComplete(
             result -> {

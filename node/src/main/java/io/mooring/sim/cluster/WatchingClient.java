@@ -29,6 +29,9 @@ final class WatchingClient {
 
   private static final int CAPACITY = 3;
 
+  /** No run reaches this revision, so a watcher that starts there must never get an event. */
+  private static final long FAR_REVISION = 1L << 40;
+
   private final World world;
   private final String name;
   private final String prefix;
@@ -175,13 +178,20 @@ final class WatchingClient {
       }
       WatchSession opened = life.hub.open(this);
       session = opened;
+      create(opened, lastRevision + 1);
+      if (random.nextInt(3) == 0) {
+        create(opened, FAR_REVISION);
+      }
+    }
+
+    private void create(WatchSession opened, long startRevision) {
       ByteString key = prefix.isEmpty() ? KeySpace.bytes("\0") : KeySpace.bytes(prefix);
       boolean progress = random.nextBoolean();
       opened.create(
           new WatchSpec(
               0,
               KeyRange.of(key, KeySpace.endOf(prefix)),
-              lastRevision + 1,
+              startRevision,
               false,
               false,
               random.nextBoolean(),

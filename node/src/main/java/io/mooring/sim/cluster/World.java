@@ -44,6 +44,7 @@ final class World implements AutoCloseable {
   final List<Client> clients = new ArrayList<>();
   final List<WatchingClient> followers = new ArrayList<>();
   final LeaseHolder leaseHolder;
+  final PermissionClient permissions;
   final Operator operator;
   final FaultInjector trouble;
   final Map<String, Integer> counts = new TreeMap<>();
@@ -98,6 +99,7 @@ final class World implements AutoCloseable {
     leaseHolder = new LeaseHolder(this);
     operator = new Operator(this);
     trouble = new FaultInjector(this);
+    permissions = new PermissionClient(this);
   }
 
   static String peerUrl(long id) {

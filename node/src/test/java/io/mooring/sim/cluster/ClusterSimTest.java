@@ -35,6 +35,7 @@ class ClusterSimTest {
           "crash of one that replays",
           "crash of one without a leader",
           "crash in a file call",
+          "crash after a vote",
           "partition with a leader",
           "partition with a follower",
           "partition with one that replays",
@@ -78,6 +79,7 @@ class ClusterSimTest {
     assertThat(judged.get("watch events")).isGreaterThan(100L * SEEDS);
     if (FIRST_SEED == 1 && SEEDS >= 16) {
       assertThat(judged.get("ended leases")).isPositive();
+      assertThat(counts).containsKeys("permission checked", "flipped bit found");
       assertThat(counts.keySet()).containsAll(PAIRS);
       assertThat(counts)
           .containsKeys(

@@ -1,0 +1,167 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.authpb.Permission;
+import io.mooring.api.authpb.User;
+import io.mooring.api.etcdserverpb.AuthEnableRequest;
+import io.mooring.api.etcdserverpb.AuthRoleAddRequest;
+import io.mooring.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.mooring.api.etcdserverpb.AuthRoleRevokePermissionRequest;
+import io.mooring.api.etcdserverpb.AuthUserAddRequest;
+import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.internalpb.AuthCommand;
+import io.mooring.api.internalpb.Command;
+import io.mooring.error.EtcdError;
+import io.mooring.error.EtcdException;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Caller;
+import io.mooring.service.CallContext;
+import io.mooring.service.Credentials;
+import io.mooring.sim.KeySpace;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Turns authentication on, and then checks that changes of permissions take effect on all members
+ * (M14). In each round a guest gets the permission for a key and must be able to read it; then the
+ * guest loses the permission and must be refused.
+ *
+ * <p>A change without an answer may still be applied much later. So a round ends at such a change,
+ * and the next round uses another key.
+ */
+final class PermissionClient {
+
+  /** The user of all other clients. */
+  static final Credentials ROOT = credentials(AuthTable.ROOT);
+
+  /** The name of both the guest and its role. */
+  private static final String GUEST = "guest";
+
+  private static final long PAUSE_NS = 500 * Settings.MS;
+
+  private final World world;
+  private final SplittableRandom random;
+  private int rounds;
+  private boolean stopped;
+
+  PermissionClient(World world) {
+    this.world = world;
+    this.random = world.random.split();
+  }
+
+  /** The revision is the highest unsigned number, so no change of permissions outdates them. */
+  private static Credentials credentials(String user) {
+    return Credentials.of(new Caller(user, -1));
+  }
+
+  /** Starts the client in half of the runs. The others stay without authentication. */
+  void start() {
+    if (world.seed % 2 == 0) {
+      later();
+    }
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  private void later() {
+    world.courier.loop.timer(
+        random.nextLong(PAUSE_NS),
+        () -> {
+          if (stopped) {
+            return;
+          }
+          AuthTable auth = world.truth.auth();
+          if (auth.enabled()) {
+            round(KeySpace.bytes("guest/" + rounds++));
+          } else {
+            change(nextStep(auth), () -> {});
+          }
+          later();
+        });
+  }
+
+  /** Returns the next change on the way to authentication with root and the guest. */
+  private static AuthCommand.Builder nextStep(AuthTable auth) {
+    AuthCommand.Builder step = AuthCommand.newBuilder();
+    if (auth.role(GUEST) == null) {
+      return step.setRoleAdd(AuthRoleAddRequest.newBuilder().setName(GUEST));
+    }
+    for (String name : List.of(AuthTable.ROOT, GUEST)) {
+      User user = auth.user(name);
+      if (user == null) {
+        return step.setUserAdd(AuthUserAddRequest.newBuilder().setName(name));
+      }
+      if (user.getRolesCount() == 0) {
+        return step.setUserGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name));
+      }
+    }
+    return step.setEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  private void round(ByteString key) {
+    Permission read = Permission.newBuilder().setPermType(Permission.Type.READ).setKey(key).build();
+    AuthCommand.Builder grant =
+        AuthCommand.newBuilder()
+            .setRoleGrantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder().setName(GUEST).setPerm(read));
+    AuthCommand.Builder revoke =
+        AuthCommand.newBuilder()
+            .setRoleRevokePermission(
+                AuthRoleRevokePermissionRequest.newBuilder().setRole(GUEST).setKey(key));
+    Runnable takeBack = () -> change(revoke, () -> expect(key, false, () -> {}));
+    change(grant, () -> expect(key, true, takeBack));
+  }
+
+  /** Sends a change to any member, and continues if it is acknowledged. */
+  private void change(AuthCommand.Builder change, Runnable next) {
+    world.courier.ask(
+        world.anyMember(),
+        (life, context) -> life.proposer.submit(context, Command.newBuilder().setAuth(change)),
+        answer -> {
+          if (answer.ok() && !stopped) {
+            next.run();
+          }
+        });
+  }
+
+  /** Reads a key as the guest from any member, and continues if that member has decided. */
+  private void expect(ByteString key, boolean allowed, Runnable next) {
+    Member asked = world.anyMember();
+    world.courier.ask(
+        asked,
+        (life, context) -> mayRead(life, context, key),
+        answer -> {
+          if (answer.ok()) {
+            that(
+                answer.get() == allowed,
+                () -> "M14 " + asked + " uses an old permission for " + key.toStringUtf8());
+            world.count("permission checked");
+            next.run();
+          }
+        });
+  }
+
+  private static Future<Boolean> mayRead(RunningMember life, CallContext call, ByteString key) {
+    CallContext guest = new CallContext(call.loop(), call.deadlineNs(), credentials(GUEST), false);
+    return life.kv
+        .range(guest, RangeRequest.newBuilder().setKey(key).build())
+        .map(
+            reply -> {
+              reply.close();
+              return true;
+            })
+        .recover(
+            cause ->
+                cause instanceof EtcdException refused
+                        && refused.error() == EtcdError.PERMISSION_DENIED
+                    ? Future.succeededFuture(false)
+                    : Future.failedFuture(cause));
+  }
+}
