@@ -1,5 +1,9 @@
 package io.mooring.sim.mutant;
 
+import io.mooring.tidy.Sources;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Locale;
 
 /**
@@ -88,6 +92,61 @@ enum Mutant {
       "raft.core.Quorum",
       "return members.length / 2 + 1;",
       "return (members.length + 1) / 2;"),
+  VOTE_NOT_SAVED(
+      "the log does not store votes",
+      "R3",
+      "log.SegmentLog",
+      ".putLong(hardState.vote())",
+      ".putLong(0)"),
+  TERM_AND_VOTE_APART(
+      "the log stores a new term at once, and its vote with the next write",
+      "R3",
+      "log.SegmentLog",
+      ".putLong(hardState.vote())",
+      ".putLong(hardState.term() > tail.hardState().term() ? 0 : hardState.vote())"),
+  NO_EMPTY_ENTRY(
+      "a new leader does not begin its term with an empty entry",
+      "R12",
+      "raft.core.Leader",
+      "appendEntry(Entry.Kind.EMPTY, NO_DATA);",
+      ""),
+  COMMIT_WITHOUT_COMPARING(
+      "a follower commits entries that it has not compared with the leader's",
+      "R7|R8|R9",
+      "raft.core.Follower",
+      "Math.min(append.commitIndex(), agreedIndex)",
+      "Math.min(append.commitIndex(), log.lastIndex())"),
+
+  // Members and snapshots.
+
+  CONFIGURATION_APPLIED_LATE(
+      "a change of the members counts for quorums only after the next change",
+      "R1|R10|R13",
+      "raft.core.Raft",
+      """
+      configuration = next;
+      quorum = new Quorum(next);
+      """,
+      """
+      quorum = new Quorum(configuration);
+      configuration = next;
+      """),
+  LEARNER_COUNTED(
+      "a learner's copy of an entry counts for its commit",
+      "R10",
+      "raft.core.Leader",
+      "raft.quorum().committed(this::matchIndex);",
+      """
+      progress.values().stream().map(Progress::matchIndex)
+          .sorted(java.util.Comparator.reverseOrder())
+          .toList().get(raft.configuration().voters().size() / 2);
+      """),
+  OLD_SNAPSHOT_INSTALLED(
+      "a follower installs a snapshot that is older than its state",
+      "R24",
+      "raft.core.Follower",
+      "if (last.index() <= log.committedIndex()) {",
+      "if (last.index() == log.committedIndex()) {"),
 
   // The log.
 
@@ -109,7 +168,178 @@ enum Mutant {
       """
             store.rename(temporary, segment.name());
           }
-      """);
+      """),
+  LOG_CUT_EARLY(
+      "the log is cut at what the engine has applied, not at what it holds durably",
+      "applied only",
+      "raft.Truncation",
+      "Math.min(fallbackIndex, core.appliedIndex())",
+      "core.appliedIndex()"),
+  TORN_TAIL_ACCEPTED(
+      "a start accepts a record of which a crash has left only the header",
+      "R5|R8",
+      "log.SegmentScanner",
+      "if (!records.follows(window.buffer(), at, chain)) {",
+      "if (false) {"),
+  ROT_TAKEN_FOR_TORN_TAIL(
+      "a start cuts the log at a flipped bit, as if a crash had torn it there",
+      "S5",
+      "log.LogOpener",
+      "scanner.findLaterGroup();",
+      "SegmentScanner.NOT_FOUND;"),
+  SHORT_WRITE_IGNORED(
+      "the log does not continue a short write",
+      "damaged|R2|R3|R11",
+      "log.SegmentLog",
+      "FileStore.writeFully(file, buffer, tail.position());",
+      "file.write(buffer, tail.position());"),
+  SYNC_RETRIED(
+      "the log repeats a failed sync",
+      "damaged|R2|R3|R11",
+      "log.SegmentLog",
+      "file.sync();",
+      "try { file.sync(); } catch (IOException first) { file.sync(); }"),
+
+  // The state machine and the engines.
+
+  APPLIED_INDEX_APART(
+      "an engine stores the applied index one transaction after the data",
+      "P25|engine has applied",
+      "api.storage.ordered.StoreWriter",
+      "meta.write(txn, codec);",
+      """
+      long applied = meta.appliedIndex;
+      meta.appliedIndex = writtenIndex;
+      meta.write(txn, codec);
+      meta.appliedIndex = applied;
+      """),
+  REVISION_LOST(
+      "a start takes the revision from the newest key that exists",
+      "M7",
+      "machine.Machine",
+      """
+      return new Machine(
+          snapshot.state(),
+      """,
+      """
+      long newest = 1;
+      try (var keys = snapshot.range(new byte[1], null, snapshot.state().revision())) {
+        while (keys.next()) {
+          newest = Math.max(newest, keys.modRevision());
+        }
+      }
+      EngineState was = snapshot.state();
+      return new Machine(
+          new EngineState(was.appliedIndex(), was.appliedTerm(), newest,
+              was.compactRevision(), was.keyCount(), was.logicalBytes()),
+      """),
+  TOMBSTONE_COMPACTED(
+      "compaction removes a delete at exactly the compacted revision",
+      "M5|P11",
+      "api.storage.ordered.Compactor",
+      "count(view, txn);",
+      """
+      count(view, txn);
+      if (slot.tombstone()) {
+        txn.delete(Space.HISTORY, RevisionKey.of(slot.main, slot.sub));
+      }
+      """),
+  KEY_LIMIT(
+      "an engine stores only the first 511 bytes of a key",
+      "P25|M10|L1|does not follow",
+      "api.storage.ordered.OrderedBatch",
+      "Row previous = newestChange(key, version == 1);",
+      """
+      key = java.util.Arrays.copyOf(key, Math.min(key.length, 511));
+      Row previous = newestChange(key, version == 1);
+      """),
+  PARTIAL_TRANSACTION(
+      "a transaction carries out only its first put",
+      "P6",
+      "machine.mvcc.Transaction",
+      "-> put(op.getRequestPut());",
+      "-> writer().changed() ? ResponseOp.getDefaultInstance() : put(op.getRequestPut());"),
+  UNORDERED_APPLY(
+      "the keys of a lease are deleted in the order of a hash set",
+      "P25|P11",
+      "machine.LeaseStore",
+      "for (byte[] key : keys) {",
+      "for (byte[] key : new java.util.HashSet<>(keys)) {"),
+  STALE_PERMISSIONS(
+      "the cached permissions of a user outlive a change of its role",
+      "M14",
+      "machine.auth.AuthTable",
+      "private final ConcurrentMap<",
+      "private static final ConcurrentMap<"),
+
+  // Watches.
+
+  WATCHER_LOWERED(
+      "a watcher of a future revision is moved back when its member skips revisions",
+      "W1|P10",
+      "watch.WatchHub",
+      "for (Watcher watcher : behind) {",
+      """
+      synced.visitAll(watcher -> watcher.raiseMinRevision(first));
+      for (Watcher watcher : behind) {
+      """),
+  EARLY_PROGRESS(
+      "a watcher that still catches up gets a progress notice",
+      "P14",
+      "watch.WatchSession",
+      "if (!closed && allUpToDate()) {",
+      "if (!closed) {"),
+  EVENT_DROPPED(
+      "events for a full stream are dropped",
+      "P11",
+      "watch.WatchHub",
+      "makeUnsynced(watcher, watcher.pending().get(0).revision());",
+      ""),
+  EVENT_REPEATED(
+      "a watcher that falls behind gets its last revision again",
+      "P10",
+      "watch.WatchHub",
+      "watcher.raiseMinRevision(firstMissed);",
+      "watcher.raiseMinRevision(Math.max(watcher.minRevision(), firstMissed - 1));"),
+  REVISION_SPLIT(
+      "a revision is split for a client that did not ask for fragments",
+      "P12",
+      "watch.WatchSession",
+      """
+      int limit = hub.limits().fragmentBytes();
+      if (watcher.spec().fragment()
+      """,
+      """
+      int limit = 200;
+      if (true
+      """),
+
+  // Leases.
+
+  OLD_LEADER_EXPIRES(
+      "an expiry that a former leader proposed ends a lease",
+      "P18",
+      "machine.Machine",
+      "if (request.getTerm() != term) {",
+      "if (request.getTerm() > term) {"),
+  RENEWAL_AFTER_REVOKE(
+      "the renewal of a lease that has ended succeeds",
+      "P20",
+      "lease.Lessor",
+      """
+      if (slot == DeadlineQueue.NOT_FOUND) {
+        return 0;
+      """,
+      """
+      if (slot == DeadlineQueue.NOT_FOUND) {
+        return 1;
+      """),
+  WALL_CLOCK_LEASE(
+      "a renewal takes its deadline from the wall clock",
+      "P18|leases end",
+      "lease.Lessor",
+      "long deadlineNs = loop.nowNs() + seconds(ttlSeconds);",
+      "long deadlineNs = System.currentTimeMillis() * 1_000_000 + seconds(ttlSeconds);");
 
   /** What the bug does, for readers. */
   final String description;
@@ -133,9 +363,16 @@ enum Mutant {
     this.wrong = wrong;
   }
 
+  /** Returns the source file of the changed class. */
+  Path file() {
+    return Sources.root()
+        .resolve(className.startsWith("api.") ? "api" : "node")
+        .resolve("src/main/java/io/mooring/" + className.replace('.', '/') + ".java");
+  }
+
   /** Returns the source text of the class with the bug. */
-  String applyTo(String source) {
-    String text = squeezed(source);
+  String source() throws IOException {
+    String text = squeezed(Files.readString(file()));
     String wanted = squeezed(correct).strip();
     int at = text.indexOf(wanted);
     if (at < 0 || text.indexOf(wanted, at + 1) >= 0) {

@@ -1,6 +1,5 @@
 package io.mooring.sim.mutant;
 
-import io.mooring.tidy.Sources;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -13,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
 
@@ -24,9 +22,9 @@ import javax.tools.ToolProvider;
 final class MutatedProgram implements AutoCloseable {
 
   private static final String SIMULATOR = "io.mooring.sim.cluster.SimCommand";
-  private static final Pattern SEED = Pattern.compile("(?m)^Seed (\\d+), ");
 
   private final Loader loader;
+  private final Pattern rules;
 
   /**
    * What the simulator said about a program.
@@ -36,7 +34,8 @@ final class MutatedProgram implements AutoCloseable {
    */
   record Verdict(int runs, String problem, String text) {}
 
-  private MutatedProgram(Loader loader) {
+  private MutatedProgram(Mutant mutant, Loader loader) {
+    this.rules = Pattern.compile("\\b(" + mutant.rules + ")\\b");
     this.loader = loader;
   }
 
@@ -46,12 +45,10 @@ final class MutatedProgram implements AutoCloseable {
    * @param directory for the class files
    */
   static MutatedProgram of(Mutant mutant, Path directory) throws IOException {
-    String file = "src/main/java/io/mooring/" + mutant.className.replace('.', '/') + ".java";
-    String module = mutant.className.startsWith("api.") ? "api" : "node";
-    Path original = Sources.root().resolve(module).resolve(file);
-    Path changed = directory.resolve("source").resolve(original.getFileName());
+
+    Path changed = directory.resolve("source").resolve(mutant.file().getFileName());
     Files.createDirectories(changed.getParent());
-    Files.writeString(changed, mutant.applyTo(Files.readString(original)));
+    Files.writeString(changed, mutant.source());
     Path classes = Files.createDirectories(directory.resolve("classes"));
     ByteArrayOutputStream messages = new ByteArrayOutputStream();
     int status =
@@ -75,7 +72,7 @@ final class MutatedProgram implements AutoCloseable {
     for (String entry : classPath().split(File.pathSeparator, -1)) {
       urls.add(Path.of(entry).toUri().toURL());
     }
-    return new MutatedProgram(new Loader(urls.toArray(URL[]::new)));
+    return new MutatedProgram(mutant, new Loader(urls.toArray(URL[]::new)));
   }
 
   /** Surefire starts a test with a jar that only refers to the others. */
@@ -83,11 +80,30 @@ final class MutatedProgram implements AutoCloseable {
     return System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
   }
 
-  /** Runs one seed after the other, up to the first that finds a broken promise. */
+  /**
+   * Runs one seed after the other, up to the first that names the bug. A seed in which only a
+   * distant consequence of the bug shows does not count.
+   */
   Verdict simulate(long firstSeed, int seeds) throws ReflectiveOperationException {
+    Verdict other = new Verdict(0, "", "");
+    for (int runs = 1; runs <= seeds; runs++) {
+      String text = failureOf(firstSeed + runs - 1);
+      List<String> problems = text.lines().takeWhile(line -> !line.isEmpty()).toList();
+      for (String problem : problems) {
+        if (rules.matcher(problem).find()) {
+          return new Verdict(runs, problem, text);
+        }
+      }
+      other = problems.isEmpty() ? other : new Verdict(0, problems.get(0), text);
+    }
+    return other;
+  }
+
+  /** Returns what the simulator prints about a seed that fails, or an empty text. */
+  private String failureOf(long seed) throws ReflectiveOperationException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    List<String> words = List.of("--seed", "" + firstSeed, "--seeds", "" + seeds);
+    List<String> words = List.of("--seed", "" + seed, "--seeds", "1");
     int status;
     try {
       status =
@@ -99,17 +115,7 @@ final class MutatedProgram implements AutoCloseable {
     } catch (InvocationTargetException e) {
       throw new IllegalStateException("the simulator itself failed", e.getCause());
     }
-    String text = bytes.toString(StandardCharsets.UTF_8);
-    if (status == 0) {
-      return new Verdict(0, "", text);
-    }
-    Matcher seed = SEED.matcher(text);
-    if (!seed.find()) {
-      throw new IllegalStateException("no seed in " + text);
-    }
-    String problem =
-        text.lines().dropWhile(line -> line.startsWith("seed ")).findFirst().orElse("");
-    return new Verdict((int) (Long.parseLong(seed.group(1)) - firstSeed) + 1, problem, text);
+    return status == 0 ? "" : bytes.toString(StandardCharsets.UTF_8);
   }
 
   @Override
@@ -117,7 +123,7 @@ final class MutatedProgram implements AutoCloseable {
     loader.close();
   }
 
-  /** Loads the program's own classes itself, and takes all others from the process. */
+  /** Loads the program's handwritten classes itself, and takes all others from the process. */
   private static final class Loader extends URLClassLoader {
     Loader(URL[] urls) {
       super(urls, MutatedProgram.class.getClassLoader());
@@ -125,7 +131,8 @@ final class MutatedProgram implements AutoCloseable {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-      if (!name.startsWith("io.mooring.")) {
+      boolean generated = name.startsWith("io.mooring.api.") && !name.contains(".storage.");
+      if (!name.startsWith("io.mooring.") || generated) {
         return super.loadClass(name, resolve);
       }
       synchronized (getClassLoadingLock(name)) {
