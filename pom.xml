@@ -78,8 +78,8 @@
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
     <!-- Tests wait more than they compute, and none lives long enough for the optimizing compiler. -->
     <test.forks>2</test.forks>
-    <!-- Tests with @Tag("long") run with -Plong only, as in .ci/run. -->
-    <test.excluded>long</test.excluded>
+    <!-- Tests with @Tag("long") run with -Plong only, as in .ci/run; "faults" with -Pfaults. -->
+    <test.excluded>long,faults</test.excluded>
     <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
     <rounds>2</rounds>
     <!-- How much the random tests try; the long ones say more. -->
@@ -406,10 +406,22 @@
       <!-- Everything, as .ci/run has it: the long tests, and more rounds of the random ones. -->
       <id>long</id>
       <properties>
-        <test.excluded>none</test.excluded>
+        <test.excluded>faults</test.excluded>
         <rounds>10</rounds>
         <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=1000 -Dfuzz.seconds=10</test.volume>
         <errorprone>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The faults F1 to F30 of docs/invariants.md and nothing else; too long for .ci/run. -->
+      <id>faults</id>
+      <properties>
+        <test.excluded>none</test.excluded>
+        <test.forks>1</test.forks>
+        <test>LogCrashTest,RaftDriverCrashTest</test>
+        <it.test>io/mooring/it/cluster/*IT,BadStartIT,CrashIT,FullDiskIT,QuotaIT</it.test>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
       </properties>
     </profile>
     <profile>

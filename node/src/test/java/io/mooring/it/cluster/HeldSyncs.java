@@ -1,7 +1,5 @@
 package io.mooring.it.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.mooring.it.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,38 +42,15 @@ final class HeldSyncs {
   /** Compiles the library in a directory, which also has the files that hold the members. */
   HeldSyncs(Path directory) throws IOException, InterruptedException {
     this.directory = directory;
-    Path compiler = Tools.need("cc", "gcc");
-    Path source = Files.writeString(directory.resolve("hold.c"), LIBRARY);
-    this.library = directory.resolve("libhold.so");
-    Path output = directory.resolve("compiler.txt");
-    List<String> command =
-        List.of(
-            compiler.toString(),
-            "-shared",
-            "-fPIC",
-            "-o",
-            library.toString(),
-            source.toString(),
-            "-ldl");
-    int exit =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start()
-            .waitFor();
-    assertThat(exit).as(Files.readString(output)).isZero();
+    this.library = Tools.compileLibrary(directory, "hold", LIBRARY);
   }
 
   /** Returns the program for each of some members, whose disks can be held from then on. */
   List<Program> over(Program program, int members) {
     List<Program> programs = new ArrayList<>();
     for (int member = 0; member < members; member++) {
-      List<String> command = new ArrayList<>();
-      command.add(Tools.need("env", "coreutils").toString());
-      command.add("LD_PRELOAD=" + library);
-      command.add("SYNCS_HELD_WHILE=" + file(member));
-      command.addAll(program.command());
-      programs.add(new Program(program.name(), command));
+      programs.add(
+          program.withEnvironment("LD_PRELOAD=" + library, "SYNCS_HELD_WHILE=" + file(member)));
     }
     return programs;
   }

@@ -213,7 +213,7 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private ServerProcess running() {
+  ServerProcess running() {
     ServerProcess running = process;
     if (running == null) {
       throw new IllegalStateException(name + " does not run");

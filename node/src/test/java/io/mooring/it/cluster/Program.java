@@ -2,6 +2,7 @@ package io.mooring.it.cluster;
 
 import io.mooring.it.ServerProcess;
 import io.mooring.it.Tools;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -20,9 +21,25 @@ public record Program(String name, List<String> command) {
 
   /** Returns Mooring from its jar, with a storage engine and further flags. */
   public static Program mooring(String engine, String... flags) {
-    List<String> command = new java.util.ArrayList<>(ServerProcess.javaCommand());
+    List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.addAll(List.of("--storage-engine", engine));
     command.addAll(List.of(flags));
     return new Program("mooring-" + engine, command);
+  }
+
+  /** Returns this program with environment variables, each as {@code NAME=value}. */
+  Program withEnvironment(String... variables) {
+    List<String> longer = new ArrayList<>();
+    longer.add(Tools.need("env", "coreutils").toString());
+    longer.addAll(List.of(variables));
+    longer.addAll(command);
+    return new Program(name, longer);
+  }
+
+  /** Returns Mooring with further flags for its JVM, which override earlier ones. */
+  Program withJvmFlags(String... flags) {
+    List<String> longer = new ArrayList<>(command);
+    longer.addAll(command.indexOf("-jar"), List.of(flags));
+    return new Program(name, longer);
   }
 }

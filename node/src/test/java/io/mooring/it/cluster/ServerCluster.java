@@ -236,6 +236,11 @@ public final class ServerCluster implements AutoCloseable {
     members.get(member).sigterm();
   }
 
+  /** Returns a member's process, which may have ended by itself. */
+  ServerProcess process(int member) {
+    return members.get(member).running();
+  }
+
   /** Returns whether a member's process is running. */
   boolean isAlive(int member) {
     return members.get(member).isAlive();
