@@ -74,7 +74,7 @@ class LoginSecretsTest {
   @Covers("X20")
   void tokensAreNotPrinted() {
     assertThat(Credentials.of(FIRST, "alice").toString()).contains("alice").doesNotContain(FIRST);
-    CallMetadata metadata = CallMetadata.of(name -> name.equals("token") ? FIRST : null);
+    CallMetadata metadata = CallMetadata.of(name -> "token".contentEquals(name) ? FIRST : null);
     assertThat(metadata.token()).isEqualTo(FIRST);
     assertThat(metadata.toString()).doesNotContain(FIRST);
   }

@@ -25,10 +25,10 @@ class ClusterSimTest {
   private static final long LENGTH_NS = Long.getLong("sim.seconds", 15) * Settings.SECOND;
 
   /**
-   * Pairs of a fault and the state of the member that it hits. The 16 seeds of the long build
-   * produce each of these pairs.
+   * Pairs of a fault and the state of the member that it hits, and other events. The long build
+   * runs further seeds until it has met all of them.
    */
-  private static final List<String> PAIRS =
+  private static final List<String> DEMANDED =
       List.of(
           "crash of a leader",
           "crash of a follower",
@@ -41,7 +41,19 @@ class ClusterSimTest {
           "partition with one that replays",
           "pause of a leader",
           "pause of a follower",
-          "one loop paused of a follower");
+          "one loop paused of a follower",
+          "permission checked",
+          "flipped bit found",
+          "installed",
+          "compaction",
+          "lost",
+          "doubled",
+          "power loss",
+          "canceled transfer",
+          "resumed transfer");
+
+  private static final boolean LONG_BUILD = FIRST_SEED == 1 && SEEDS >= 16;
+  private static final int MOST_SEEDS = 100;
 
   @TempDir Path directory;
 
@@ -68,7 +80,10 @@ class ClusterSimTest {
   void promisesHoldWhateverGoesWrong() {
     TreeMap<String, Integer> counts = new TreeMap<>();
     TreeMap<String, Long> judged = new TreeMap<>();
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+    for (long seed = FIRST_SEED;
+        seed < FIRST_SEED + SEEDS
+            || (LONG_BUILD && seed <= MOST_SEEDS && !counts.keySet().containsAll(DEMANDED));
+        seed++) {
       Run.Result result = Run.of(seed, LENGTH_NS, null, directory, () -> false);
       result.counts().forEach((what, count) -> counts.merge(what, count, Integer::sum));
       for (String what : List.of(Linearizability.JUDGED, "watch events", "ended leases")) {
@@ -77,19 +92,9 @@ class ClusterSimTest {
     }
     assertThat(judged.get(Linearizability.JUDGED)).isGreaterThan(100L * SEEDS);
     assertThat(judged.get("watch events")).isGreaterThan(100L * SEEDS);
-    if (FIRST_SEED == 1 && SEEDS >= 16) {
+    if (LONG_BUILD) {
       assertThat(judged.get("ended leases")).isPositive();
-      assertThat(counts).containsKeys("permission checked", "flipped bit found");
-      assertThat(counts.keySet()).containsAll(PAIRS);
-      assertThat(counts)
-          .containsKeys(
-              "installed",
-              "compaction",
-              "lost",
-              "doubled",
-              "power loss",
-              "canceled transfer",
-              "resumed transfer");
+      assertThat(counts.keySet()).containsAll(DEMANDED);
     }
   }
 
