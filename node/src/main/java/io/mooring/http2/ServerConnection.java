@@ -360,9 +360,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
     @Override
     public void onPingRead(ChannelHandlerContext unused, long data) throws Http2Exception {
+      // As in etcd, even the ping that ends the connection is acknowledged.
+      controlFrame().ping(data, true);
       guard.ping(!streams.isEmpty(), respondedSincePing);
       respondedSincePing = false;
-      controlFrame().ping(data, true);
     }
 
     @Override
