@@ -341,7 +341,7 @@ final class BenchOptions {
   }
 
   int instances() {
-    return number("instances", 1_000, 1, 100_000);
+    return number("instances", 1_000, 1, 10_000_000);
   }
 
   int watchers(int otherwise) {

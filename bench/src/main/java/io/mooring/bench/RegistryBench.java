@@ -29,6 +29,9 @@ final class RegistryBench implements Workload {
   /** About how long one day lasts. */
   static final int DAY_SECONDS = 3 * PART_SECONDS;
 
+  /** The changes of a release are open calls of one connection. */
+  private static final int MAX_RELEASED = 8_000;
+
   private static final int PATIENCE_SECONDS = 30;
   private static final int REGISTER_SECONDS = 300;
 
@@ -75,12 +78,14 @@ final class RegistryBench implements Workload {
     }
     return new Section(
         "registry",
-        ("%,d instances with leases, %,d watchers that each see all of them, %d changes a second"
-                + " and a release that changes a fifth at once%s.%s")
+        ("%,d instances with leases of %d s, %,d watchers that each see all of them,"
+                + " %d changes a second and a release that changes %,d at once%s.%s")
             .formatted(
                 options.instances(),
+                Registry.ttlSeconds(options.instances()),
                 options.watchers(BenchOptions.REGISTRY_WATCHERS),
                 CHANGES_PER_SECOND,
+                released(),
                 options.members() > 2 ? ". The leader is killed in the middle" : "",
                 Recipients.ALL.describe(options.clusterSize())),
         metrics,
@@ -88,6 +93,10 @@ final class RegistryBench implements Workload {
         Map.of(),
         0,
         warnings);
+  }
+
+  private int released() {
+    return Math.min(MAX_RELEASED, Math.max(1, options.instances() / 5));
   }
 
   private void day(Subject subject) throws IOException {
@@ -104,7 +113,7 @@ final class RegistryBench implements Workload {
     register.add(target, (System.nanoTime() - startNs) / 1_000.0);
     await(registry.watch(), REGISTER_SECONDS);
     await(registry.change(CHANGES_PER_SECOND, PART_SECONDS), 2 * PART_SECONDS);
-    registry.deploy(Math.max(1, options.instances() / 5));
+    registry.deploy(released());
     int killed = -1;
     long killedCpuMs = 0;
     if (options.members() > 2 && subject.target instanceof LocalServers servers) {

@@ -30,15 +30,7 @@ final class Leases {
 
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
-      long ttlSeconds = 0;
-      while (reply.isReadable()) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (tag == 3 << 3) {
-          ttlSeconds = Protobuf.readVarint(reply);
-        } else {
-          Protobuf.skip(reply, tag);
-        }
-      }
+      long ttlSeconds = Protobuf.number(reply, 3);
       if (ttlSeconds != TTL_SECONDS) {
         exchange.wrong = "a renewed lease has " + ttlSeconds + " s instead of " + TTL_SECONDS;
       }

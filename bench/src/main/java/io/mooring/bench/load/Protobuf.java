@@ -48,6 +48,22 @@ final class Protobuf {
     throw new IllegalStateException("a number in a reply has no end");
   }
 
+  /** Returns a number of a message, 0 if it is absent, and leaves the message unread. */
+  static long number(ByteBuf message, int field) {
+    int start = message.readerIndex();
+    long value = 0;
+    while (message.isReadable()) {
+      int tag = (int) readVarint(message);
+      if (tag == (field << 3 | VARINT)) {
+        value = readVarint(message);
+      } else {
+        skip(message, tag);
+      }
+    }
+    message.readerIndex(start);
+    return value;
+  }
+
   /** Skips the value of a field whose tag has been read. */
   static void skip(ByteBuf in, int tag) {
     switch (tag & 7) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.bench.client.Connection;
@@ -14,9 +15,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +36,10 @@ public final class Registry {
 
   private static final String PREFIX = "bench-registry/";
   private static final long FIRST_LEASE = 7_587_870_000_000L;
-  private static final int TTL_SECONDS = 10;
+  private static final int MIN_TTL_SECONDS = 10;
+  private static final int RENEWALS_PER_TTL = 3;
+  private static final int MAX_RENEWALS_PER_SECOND = 200_000;
+  private static final int INSTANCES_PER_STREAM = 50_000;
   private static final int TICK_MS = 50;
   private static final int CALLS_AT_ONCE = 100;
   private static final int WATCH_LINKS = 8;
@@ -48,9 +54,15 @@ public final class Registry {
   private final List<Long> startsNs = new ArrayList<>();
 
   private final Histogram latencies = Recorder.newHistogram();
-  private Connection.@Nullable Call renewals;
+  private final List<RenewalStream> renewals = new ArrayList<>();
+  private final BitSet granted = new BitSet();
+
+  /** Instances whose renewal was answered with the end of their lease. */
+  private final BitSet lost = new BitSet();
+
+  private final long createdNs = System.nanoTime();
   private int open;
-  private int renewed;
+  private long renewalCount;
   private boolean stopped;
 
   /**
@@ -72,19 +84,31 @@ public final class Registry {
     this.watchers =
         new WatcherGroup(
             connector, loop, endpoints, PREFIX, watcherCount, WATCH_LINKS, this::seenByAll);
+    for (int i = 0; i < instances; i += INSTANCES_PER_STREAM) {
+      renewals.add(new RenewalStream());
+    }
+  }
+
+  /**
+   * Returns the TTL of the leases. It is longer for very many, which limits the renewals a second.
+   */
+  public static int ttlSeconds(int instances) {
+    return Math.max(MIN_TTL_SECONDS, instances * RENEWALS_PER_TTL / MAX_RENEWALS_PER_SECOND);
   }
 
   /** Grants every instance a lease and puts its key. The future completes behind the last. */
   public CompletableFuture<Void> register() {
+    loop.execute(this::renew);
     return each(
             instances,
             "/etcdserverpb.Lease/LeaseGrant",
-            i -> LeaseGrantRequest.newBuilder().setID(FIRST_LEASE + i).setTTL(TTL_SECONDS).build())
-        .thenCompose(
-            granted -> {
-              loop.execute(this::renew);
-              return each(instances, "/etcdserverpb.KV/Put", i -> put(i, ""));
-            });
+            i ->
+                LeaseGrantRequest.newBuilder()
+                    .setID(FIRST_LEASE + i)
+                    .setTTL(ttlSeconds(instances))
+                    .build(),
+            granted::set)
+        .thenCompose(all -> each(instances, "/etcdserverpb.KV/Put", i -> put(i, ""), i -> {}));
   }
 
   /** Starts all watchers. The future completes when the server has accepted each of them. */
@@ -148,7 +172,8 @@ public final class Registry {
             each(
                     instances,
                     "/etcdserverpb.Lease/LeaseRevoke",
-                    i -> LeaseRevokeRequest.newBuilder().setID(FIRST_LEASE + i).build())
+                    i -> LeaseRevokeRequest.newBuilder().setID(FIRST_LEASE + i).build(),
+                    granted::clear)
                 .thenApply(
                     revoked -> {
                       writing.close();
@@ -164,7 +189,7 @@ public final class Registry {
       return;
     }
     stopped = true;
-    long expired = watchers.deletedKeys();
+    long expired = Math.max(watchers.deletedKeys(), lost.cardinality());
     watchers
         .missing(0, startsNs.size())
         .thenAccept(missed -> outcome.complete(new Outcome(latencies, missed, expired)));
@@ -194,32 +219,35 @@ public final class Registry {
     }
     @Nullable Connection connection = renewing.usable();
     if (connection != null) {
-      if (renewals == null) {
-        renewals = connection.open("/etcdserverpb.Lease/LeaseKeepAlive", new RenewalReplies());
-      }
-      int due = (int) Math.ceil(instances * 3.0 * TICK_MS / (TTL_SECONDS * 1_000));
-      for (int i = 0; i < due && renewals != null; i++) {
-        LeaseKeepAliveRequest one =
-            LeaseKeepAliveRequest.newBuilder().setID(FIRST_LEASE + renewed).build();
-        renewals.send(encoded(one), false);
-        renewed = (renewed + 1) % instances;
+      double perSecond = (double) instances * RENEWALS_PER_TTL / ttlSeconds(instances);
+      long due = (long) ((System.nanoTime() - createdNs) / 1e9 * perSecond);
+      for (renewalCount = Math.max(renewalCount, due - instances);
+          renewalCount < due;
+          renewalCount++) {
+        int instance = (int) (renewalCount % instances);
+        if (granted.get(instance)) {
+          renewals.get(instance % renewals.size()).send(connection, instance);
+        }
       }
     }
     later(TICK_MS, this::renew);
   }
 
   /** Makes a call for each number, a bounded number at a time. */
-  private CompletableFuture<Void> each(int count, String path, IntFunction<MessageLite> request) {
+  private CompletableFuture<Void> each(
+      int count, String path, IntFunction<MessageLite> request, IntConsumer answered) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     int[] state = {0, 0};
     Runnable[] next = new Runnable[1];
     next[0] =
         () -> {
           if (state[0] < count) {
+            int number = state[0]++;
             writing.callUntilDone(
                 path,
-                encoded(request.apply(state[0]++)),
+                encoded(request.apply(number)),
                 () -> {
+                  answered.accept(number);
                   state[1]++;
                   if (state[1] == count) {
                     done.complete(null);
@@ -249,15 +277,30 @@ public final class Registry {
         TimeUnit.MILLISECONDS);
   }
 
-  private final class RenewalReplies implements Replies {
+  private final class RenewalStream implements Replies {
+    private final ByteBuf request = Unpooled.buffer();
+    private Connection.@Nullable Call call;
+
+    void send(Connection connection, int instance) {
+      if (call == null) {
+        call = connection.open("/etcdserverpb.Lease/LeaseKeepAlive", this);
+      }
+      Protobuf.writeNumber(
+          request.clear(), LeaseKeepAliveRequest.ID_FIELD_NUMBER, FIRST_LEASE + instance);
+      call.send(request, false);
+    }
+
     @Override
     public void message(ByteBuf message) {
-      // A lease that is gone shows as a deletion, which the watchers count.
+      if (Protobuf.number(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) == 0) {
+        lost.set(
+            (int) (Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER) - FIRST_LEASE));
+      }
     }
 
     @Override
     public void end(int status, String reason) {
-      renewals = null;
+      call = null;
     }
   }
 }
