@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  * the version it replaces, which is all but the payload. Without this cache, a put of a key outside
  * the overlay would first read the store, and that read costs more than the rest of the put.
  *
- * <p>The size is limited; the oldest entries are evicted first. Entries are bytes outside the heap,
- * so a million of them cost the garbage collector nothing. Only keys that exist are cached. The
- * cache belongs to the apply thread, which makes every change and therefore always keeps it
- * correct.
+ * <p>The size is limited; the oldest entries are evicted first. Beyond a few megabytes the cache
+ * grows only while keys are missed, so keys that are written once cost no memory. Entries are bytes
+ * outside the heap, so a million of them cost the garbage collector nothing. Only keys that exist
+ * are cached. The cache belongs to the apply thread, which makes every change and therefore always
+ * keeps it correct.
  *
  * <pre>
  *   segment, by hash    ring   [ entry | entry | ... ]    oldest at tail, next at head
@@ -33,6 +34,12 @@ final class NewestCache {
   private static final int SEGMENT_SHIFT = 28;
   private static final int SMALLEST_RING_BYTES = 16 << 10;
   private static final int LARGEST_ENTRY_BYTES = 1 << 10;
+
+  /** A smaller ring grows whenever it is full. */
+  private static final int ON_DEMAND_RING_BYTES = 256 << 10;
+
+  /** A larger ring grows when the misses have reached one part in so many of its index slots. */
+  private static final int MISSES_PART = 32;
 
   /** Ring bytes per index slot. Entries of short keys take twice that. */
   private static final int BYTES_PER_SLOT = 32;
@@ -77,12 +84,13 @@ final class NewestCache {
     return slot < 0 ? null : decode(key, segment.ring, segment.index[slot] - 1);
   }
 
-  /** Stores a change as the newest one of its key. */
-  void put(Row row) {
+  /** Stores the newest change of a key that had to be read from the store. */
+  void putMissed(Row row) {
+    segments[hash(row.key) >>> SEGMENT_SHIFT].misses++;
     put(row, row.links());
   }
 
-  /** {@link #put(Row)} for a caller that already has the links of the row. */
+  /** Stores a change, which has these links, as the newest one of its key. */
   void put(Row row, Links links) {
     byte[] key = row.key;
     int hash = hash(key);
@@ -98,7 +106,9 @@ final class NewestCache {
     if (slot >= 0 && segment.replaced(slot, encoded)) {
       return;
     }
-    if (!segment.fits(encoded) && segment.ring.capacity() < largestRingBytes) {
+    if (!segment.fits(encoded)
+        && segment.isWorthGrowing()
+        && segment.ring.capacity() < largestRingBytes) {
       segment = segment.grown((int) Math.min(largestRingBytes, 2L * segment.ring.capacity()));
       segments[at] = segment;
       slot = segment.find(key, hash);
@@ -184,6 +194,7 @@ final class NewestCache {
     private int head;
     private int tail;
     private int usedBytes;
+    private long misses;
 
     Segment(int ringBytes) {
       ring = ByteBuffer.allocateDirect(ringBytes);
@@ -238,6 +249,10 @@ final class NewestCache {
     void invalidate(int slot) {
       ring.putInt(index[slot] - 1 + SLOT_AT, INVALID);
       index[slot] = 0;
+    }
+
+    boolean isWorthGrowing() {
+      return ring.capacity() < ON_DEMAND_RING_BYTES || misses >= index.length / MISSES_PART;
     }
 
     boolean fits(ByteBuffer entry) {

@@ -287,7 +287,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   @Override
   void seen(Row row) {
-    engine.newest().put(row);
+    engine.newest().putMissed(row);
   }
 
   @Override

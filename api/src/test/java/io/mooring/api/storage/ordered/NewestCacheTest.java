@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.tck.Seeds;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class NewestCacheTest {
@@ -28,7 +31,7 @@ class NewestCacheTest {
               cache.remove(key);
             } else {
               newest.put(key, row);
-              cache.put(row);
+              cache.putMissed(row);
             }
             byte[] asked = key(random);
             Row answer = cache.get(asked);
@@ -49,7 +52,7 @@ class NewestCacheTest {
     for (int step = 1; step < 100_000; step++) {
       byte[] key = {(byte) random.nextInt(200)};
       Row row = row(key, step, random);
-      cache.put(row);
+      cache.putMissed(row);
       Row answer = cache.get(key);
       if (!row.tombstone()) {
         assertThat(answer).isNotNull();
@@ -58,15 +61,33 @@ class NewestCacheTest {
   }
 
   @Test
+  void growsOnlyWhileKeysAreMissed() {
+    NewestCache cache = new NewestCache(256 << 20);
+    List<Row> rows =
+        IntStream.range(0, 300_000)
+            .mapToObj(i -> ("key/" + i).getBytes(StandardCharsets.UTF_8))
+            .map(key -> row(new Version(key, 5, 5, 0, 1, 0, new byte[3])))
+            .toList();
+    rows.forEach(row -> cache.put(row, Links.NONE));
+    assertThat(cache.usedBytes()).isLessThan(5 << 20);
+
+    for (int pass = 0; pass < 2; pass++) {
+      rows.stream().filter(row -> cache.get(row.key) == null).forEach(cache::putMissed);
+    }
+    assertThat(rows.stream().filter(row -> cache.get(row.key) != null).count())
+        .isGreaterThan(250_000);
+  }
+
+  @Test
   void tombstonesAndLongKeysAreNotKept() {
     NewestCache cache = new NewestCache(1 << 20);
     byte[] key = {1};
-    cache.put(row(new Version(key, 5, 5, 0, 1, 0, new byte[3])));
+    cache.putMissed(row(new Version(key, 5, 5, 0, 1, 0, new byte[3])));
     assertThat(cache.get(key)).isNotNull();
-    cache.put(row(new Version(key, 6, 6, 0, 0, 0, Row.NO_BYTES)));
+    cache.putMissed(row(new Version(key, 6, 6, 0, 0, 0, Row.NO_BYTES)));
     assertThat(cache.get(key)).isNull();
     byte[] longKey = new byte[5_000];
-    cache.put(row(new Version(longKey, 7, 7, 0, 1, 0, new byte[3])));
+    cache.putMissed(row(new Version(longKey, 7, 7, 0, 1, 0, new byte[3])));
     assertThat(cache.get(longKey)).isNull();
   }
 
