@@ -396,15 +396,16 @@ public final class LeaseExpiry implements LeaseSink {
       Request request = batch.remove();
       leases += request.ids.length;
       int before = toClear.size();
+      int[] slots = lessor.slots(request.ids);
       if (request.kind == Kind.RENEW) {
-        for (long id : request.ids) {
-          if (lessor.hasCheckpoint(id)) {
-            toClear.add(id);
+        for (int i = 0; i < slots.length; i++) {
+          if (lessor.hasCheckpoint(slots[i])) {
+            toClear.add(request.ids[i]);
           }
         }
       }
       if (toClear.size() == before) {
-        serve(request);
+        serve(request, slots);
       } else {
         checkpointed.add(request);
       }
@@ -425,7 +426,7 @@ public final class LeaseExpiry implements LeaseSink {
               } else if (term != lessor.term()) {
                 waitAgain(batch);
               } else {
-                batch.forEach(this::serve);
+                batch.forEach(request -> serve(request, lessor.slots(request.ids)));
               }
               replies.flush();
               proveIfRequestsWait();
@@ -475,12 +476,15 @@ public final class LeaseExpiry implements LeaseSink {
       for (Iterator<Request> rest = queue.iterator();
           rest.hasNext() && leases < timing.turnLeases(); ) {
         Request request = rest.next();
-        if (request.kind == Kind.RENEW
-            && request.requestedNs - requestedNs < 0
-            && Arrays.stream(request.ids)
-                .noneMatch(id -> affected.contains(id) || lessor.hasCheckpoint(id))) {
+        if (request.kind != Kind.RENEW
+            || request.requestedNs - requestedNs >= 0
+            || Arrays.stream(request.ids).anyMatch(affected::contains)) {
+          continue;
+        }
+        int[] slots = lessor.slots(request.ids);
+        if (Arrays.stream(slots).noneMatch(lessor::hasCheckpoint)) {
           rest.remove();
-          serve(request);
+          serve(request, slots);
           leases += request.ids.length;
         }
       }
@@ -491,14 +495,13 @@ public final class LeaseExpiry implements LeaseSink {
     }
   }
 
-  private void serve(Request request) {
-    long[] results = new long[request.ids.length];
+  private void serve(Request request, int[] slots) {
+    long[] results = new long[slots.length];
     for (int i = 0; i < results.length; i++) {
-      long id = request.ids[i];
       results[i] =
           request.kind == Kind.RENEW
-              ? lessor.renew(id, request.requestedNs)
-              : lessor.remainingNs(id);
+              ? lessor.renew(slots[i], request.requestedNs)
+              : lessor.remainingNs(slots[i]);
     }
     replies.succeed(request.reply, results);
   }

@@ -249,8 +249,8 @@ final class Lessor {
    * that is not in the queue yet is added: the view is ahead of the changes, and those may be lost.
    * For the same reason an id alone does not identify a lease.
    */
-  private int slot(long leaseId) {
-    Lease lease = consensus.view().leases().get(leaseId);
+  private int slot(LeaseTable table, long leaseId) {
+    Lease lease = table.get(leaseId);
     if (lease == null) {
       return DeadlineQueue.NOT_FOUND;
     }
@@ -263,6 +263,18 @@ final class Lessor {
   // Requests of clients.
 
   /**
+   * Looks up leases for the following methods. The slots are valid until the next look-up or task.
+   */
+  int[] slots(long[] leaseIds) {
+    LeaseTable table = consensus.view().leases();
+    int[] slots = new int[leaseIds.length];
+    for (int i = 0; i < slots.length; i++) {
+      slots[i] = slot(table, leaseIds[i]);
+    }
+    return slots;
+  }
+
+  /**
    * Renews a lease. The caller has proven that this member leads.
    *
    * @param requestedNs when the renewal was requested; the proof may have taken longer than the
@@ -270,8 +282,7 @@ final class Lessor {
    * @return the granted TTL in seconds, 0 if the lease does not exist, or {@link
    *     LeaseExpiry#EXPIRING}
    */
-  long renew(long leaseId, long requestedNs) {
-    int slot = slot(leaseId);
+  long renew(int slot, long requestedNs) {
     if (slot == DeadlineQueue.NOT_FOUND) {
       return 0;
     }
@@ -297,8 +308,7 @@ final class Lessor {
   }
 
   /** Returns a lease's remaining nanoseconds, or {@link LeaseExpiry#UNKNOWN}. */
-  long remainingNs(long leaseId) {
-    int slot = slot(leaseId);
+  long remainingNs(int slot) {
     if (slot == DeadlineQueue.NOT_FOUND) {
       return LeaseExpiry.UNKNOWN;
     }
@@ -308,8 +318,7 @@ final class Lessor {
   }
 
   /** Returns whether a remaining TTL of a lease may be replicated. */
-  boolean hasCheckpoint(long leaseId) {
-    int slot = slot(leaseId);
+  boolean hasCheckpoint(int slot) {
     return slot != DeadlineQueue.NOT_FOUND && queue.has(slot, CHECKPOINTED);
   }
 
