@@ -124,7 +124,7 @@ public final class BenchCommand {
           switch (workload) {
             case "size" -> SizeBench.SETTLE_MS / 1_000.0;
             case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
-            case "registry" -> options.rounds() * RegistryBench.DAY_SECONDS;
+            case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
             case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
             case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
             default -> options.warmUpSeconds() + 2.0 * options.rounds() * options.seconds();

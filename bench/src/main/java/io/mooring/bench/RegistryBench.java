@@ -26,8 +26,8 @@ final class RegistryBench implements Workload {
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PART_SECONDS = 6;
 
-  /** About how long one day lasts. */
-  static final int DAY_SECONDS = 3 * PART_SECONDS;
+  /** For the estimate of a day's length: instances that register and leave in a second. */
+  private static final int INSTANCES_PER_SECOND = 5_000;
 
   /** The changes of a release are open calls of one connection. */
   private static final int MAX_RELEASED = 8_000;
@@ -45,6 +45,8 @@ final class RegistryBench implements Workload {
           "Slowest 1 % of changes", "until the last watcher has them", Unit.MICROSECONDS, false);
   private final Metric register =
       new Metric("All instances register", "with a lease and a key each", Unit.MICROSECONDS, false);
+  private final Metric renewals =
+      new Metric("Renewals", "answered from the release on", Unit.PER_SECOND, true);
   private final Metric cpu =
       new Metric("CPU time", "of all members, for the whole day", Unit.MICROSECONDS, false);
   private final Metric missed = new Metric("Events that a watcher missed", "", Unit.COUNT, false);
@@ -72,7 +74,7 @@ final class RegistryBench implements Workload {
         day(subject);
       }
     }
-    List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register));
+    List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
     if (!cpu.targets().isEmpty()) {
       metrics.add(cpu);
     }
@@ -93,6 +95,16 @@ final class RegistryBench implements Workload {
         Map.of(),
         0,
         warnings);
+  }
+
+  /** Returns about how long one day lasts. */
+  static int daySeconds(int instances) {
+    return 2 * PART_SECONDS + lastPartSeconds(instances) + instances / INSTANCES_PER_SECOND;
+  }
+
+  /** A lease that the release or the new leader has harmed ends only after its TTL. */
+  private static int lastPartSeconds(int instances) {
+    return Registry.ttlSeconds(instances) * 3 / 2;
   }
 
   private int released() {
@@ -121,7 +133,12 @@ final class RegistryBench implements Workload {
       killedCpuMs = ProcessUsage.of(List.of(servers.processes().get(killed))).cpuMs();
       servers.kill(killed);
     }
-    await(registry.change(CHANGES_PER_SECOND, PART_SECONDS), 2 * PART_SECONDS);
+    int seconds = lastPartSeconds(options.instances());
+    long renewedBefore = registry.renewed();
+    long releasedNs = System.nanoTime();
+    await(registry.change(CHANGES_PER_SECOND, seconds), 2 * seconds);
+    renewals.add(
+        target, (registry.renewed() - renewedBefore) * 1e9 / (System.nanoTime() - releasedNs));
     Registry.Outcome outcome = await(registry.finish(PATIENCE_SECONDS), REGISTER_SECONDS);
     long cpuMs = ProcessUsage.of(subject.target.processes()).cpuMs() + killedCpuMs - cpuBeforeMs;
     if (killed >= 0 && subject.target instanceof LocalServers servers) {

@@ -19,6 +19,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
@@ -60,6 +61,7 @@ public final class Registry {
   /** Instances whose renewal was answered with the end of their lease. */
   private final BitSet lost = new BitSet();
 
+  private final LongAdder renewed = new LongAdder();
   private final long createdNs = System.nanoTime();
   private int open;
   private long renewalCount;
@@ -94,6 +96,11 @@ public final class Registry {
    */
   public static int ttlSeconds(int instances) {
     return Math.max(MIN_TTL_SECONDS, instances * RENEWALS_PER_TTL / MAX_RENEWALS_PER_SECOND);
+  }
+
+  /** Returns how many renewals have succeeded so far. Any thread. */
+  public long renewed() {
+    return renewed.sum();
   }
 
   /** Grants every instance a lease and puts its key. The future completes behind the last. */
@@ -295,6 +302,8 @@ public final class Registry {
       if (Protobuf.number(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) == 0) {
         lost.set(
             (int) (Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER) - FIRST_LEASE));
+      } else {
+        renewed.increment();
       }
     }
 
