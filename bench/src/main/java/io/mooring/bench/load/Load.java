@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class Load implements AutoCloseable {
 
   private static final int LOADING_CALLS = 256;
+  private static final int LOADING_TXNS = 16;
+  private static final int TXN_KEYS = 100;
+  private static final int TXN_BYTES = 256 << 10;
   private static final int MOST_CONNECTIONS = 10;
   private static final int START_DELAY_MS = 5;
   private static final int WAIT_SECONDS = 60;
@@ -71,24 +74,27 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Puts all keys, and grants all leases.
+   * Puts all keys, many in each transaction, and grants all leases.
    *
    * @param versions how often each key is put
    * @throws IOException names the first request that failed
    */
   public void prepare(int versions) throws IOException {
+    int txnKeys = Math.max(1, Math.min(TXN_KEYS, TXN_BYTES / space.valueBytes()));
     for (int i = 0; i < versions; i++) {
       Bulk keys =
           new Bulk(
-              "/etcdserverpb.KV/Put",
-              space.count(),
-              (out, number) -> Writes.put(out, space, number, number * 0x9E3779B97F4A7C15L));
+              "/etcdserverpb.KV/Txn",
+              (space.count() - 1) / txnKeys + 1,
+              LOADING_TXNS,
+              (out, number) -> Writes.putAll(out, space, number * txnKeys, txnKeys));
       await(keys.start(), LOADING_SECONDS);
     }
     Bulk leases =
         new Bulk(
             "/etcdserverpb.Lease/LeaseGrant",
             space.leases(),
+            LOADING_CALLS,
             (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number));
     await(leases.start(), LOADING_SECONDS);
   }
@@ -187,6 +193,7 @@ public final class Load implements AutoCloseable {
   private final class Bulk implements Replies {
     private final String path;
     private final int count;
+    private final int callsAtOnce;
     private final ObjIntConsumer<ByteBuf> writer;
     private final ByteBuf request = Unpooled.buffer(1 << 10);
     private final CompletableFuture<Void> done = new CompletableFuture<>();
@@ -194,9 +201,10 @@ public final class Load implements AutoCloseable {
     private int next;
     private int ended;
 
-    Bulk(String path, int count, ObjIntConsumer<ByteBuf> writer) {
+    Bulk(String path, int count, int callsAtOnce, ObjIntConsumer<ByteBuf> writer) {
       this.path = path;
       this.count = count;
+      this.callsAtOnce = callsAtOnce;
       this.writer = writer;
     }
 
@@ -213,7 +221,7 @@ public final class Load implements AutoCloseable {
                 }
                 done.whenComplete((nothing, ignored) -> loop.execute(connection::close));
                 this.connection = connection;
-                for (int i = 0; i < LOADING_CALLS; i++) {
+                for (int i = 0; i < callsAtOnce; i++) {
                   callNext();
                 }
                 connection.flush();

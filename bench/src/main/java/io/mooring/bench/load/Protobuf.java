@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import com.google.protobuf.CodedOutputStream;
 import io.netty.buffer.ByteBuf;
 
 /**
@@ -46,6 +47,11 @@ final class Protobuf {
       }
     }
     throw new IllegalStateException("a number in a reply has no end");
+  }
+
+  /** Returns the size of a field with so many bytes and a number below 16. */
+  static int fieldSize(int bytes) {
+    return 1 + CodedOutputStream.computeUInt32SizeNoTag(bytes) + bytes;
   }
 
   /** Returns a number of a message, 0 if it is absent, and leaves the message unread. */

@@ -22,6 +22,16 @@ final class Writes {
     space.writeValue(out, key, random);
   }
 
+  /** Writes a transaction that puts neighbouring keys, as far as the key space has them. */
+  static void putAll(ByteBuf out, KeySpace space, int firstKey, int count) {
+    int putBytes = Protobuf.fieldSize(KeySpace.KEY_BYTES) + Protobuf.fieldSize(space.valueBytes());
+    for (int key = firstKey; key < Math.min(space.count(), firstKey + count); key++) {
+      Protobuf.writeBytesHeader(out, TxnRequest.SUCCESS_FIELD_NUMBER, Protobuf.fieldSize(putBytes));
+      Protobuf.writeBytesHeader(out, RequestOp.REQUEST_PUT_FIELD_NUMBER, putBytes);
+      put(out, space, key, key * 0x9E3779B97F4A7C15L);
+    }
+  }
+
   /** Reads the revision from the header of any reply, which comes first; 0 when it has none. */
   static long revision(ByteBuf reply) {
     if (!reply.isReadable() || reply.readByte() != HEADER) {
