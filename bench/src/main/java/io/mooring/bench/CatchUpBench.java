@@ -38,7 +38,7 @@ final class CatchUpBench implements Workload {
   public void warmUp(Subject subject) throws IOException {
     String target = subject.target.name();
     long firstRevision = revision(subject);
-    warmUp.run(target, watcher -> subject.put(options.warmUpSeconds(), watcher));
+    warmUp.run(subject.target, watcher -> subject.put(options.warmUpSeconds(), watcher));
     progress.step(target + " gets its history");
     while (revision(subject) - firstRevision < options.behind()) {
       Recorder puts = subject.put(options.seconds(), Load.Progress.NONE);

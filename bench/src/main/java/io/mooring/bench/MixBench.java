@@ -53,7 +53,7 @@ final class MixBench implements Workload {
     String target = subject.target.name();
     subject.followLeader();
     warmUp.run(
-        target,
+        subject.target,
         watcher ->
             noteFailures(target, subject.load().run(mix, 0, options.warmUpSeconds(), watcher)));
   }

@@ -2,12 +2,15 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.Load;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * Lets targets reach their full speed, judged by the curve and not by the clock, and keeps the
@@ -21,6 +24,9 @@ final class WarmUp {
   private static final double STILL_RISING = 1.05;
   private static final int TREND_SECONDS = 3;
   private static final double SHARE_OF_SLOWEST = 0.5;
+
+  /** With busier compilers a flat curve is only a plateau: the fast code is still being made. */
+  private static final long IDLE_COMPILER_MS_PER_SECOND = 100;
 
   /** Full load that reports its progress, and ends when that tells it to. */
   @FunctionalInterface
@@ -40,9 +46,14 @@ final class WarmUp {
   }
 
   /** Warms up one target. */
-  void run(String target, FullLoad load) throws IOException {
+  void run(Target target, FullLoad load) throws IOException {
+    run(target.name(), () -> ProcessUsage.compilerMs(target.processes()), load);
+  }
+
+  /** Warms up a target whose compilers have used the given CPU time so far. */
+  void run(String target, LongSupplier compilerMs, FullLoad load) throws IOException {
     progress.step(target + " warms up");
-    Trend trend = new Trend();
+    Trend trend = new Trend(compilerMs);
     load.run(trend);
     curves.put(target, trend.curve);
     rates.put(target, trend.lastRate());
@@ -82,9 +93,17 @@ final class WarmUp {
   private final class Trend implements Load.Progress {
     private final List<Double> curve = new ArrayList<>();
     private final List<Long> counts = new ArrayList<>(List.of(0L));
+    private final LongSupplier compilerMs;
+    private long seenCompilerMs;
+    private boolean compiling;
     private double stepStart;
     private long stepCount;
     private boolean ended;
+
+    Trend(LongSupplier compilerMs) {
+      this.compilerMs = compilerMs;
+      this.seenCompilerMs = compilerMs.getAsLong();
+    }
 
     @Override
     public boolean mayStop(double elapsedSeconds, long succeeded) {
@@ -100,6 +119,9 @@ final class WarmUp {
         return false;
       }
       counts.add(succeeded);
+      long nowMs = compilerMs.getAsLong();
+      compiling = nowMs - seenCompilerMs > IDLE_COMPILER_MS_PER_SECOND;
+      seenCompilerMs = nowMs;
       progress.now(Unit.PER_SECOND.format(rate(0, 1)));
       ended = counts.size() > 2 * TREND_SECONDS && !rising();
       return ended;
@@ -118,7 +140,7 @@ final class WarmUp {
 
     boolean rising() {
       double before = rate(TREND_SECONDS, TREND_SECONDS);
-      return before == 0 || lastRate() > STILL_RISING * before;
+      return compiling || before == 0 || lastRate() > STILL_RISING * before;
     }
   }
 }

@@ -48,7 +48,8 @@ final class WatchBench implements Workload {
   public void warmUp(Subject subject) throws IOException {
     try (FanOut fanOut = open(subject)) {
       String target = subject.target.name();
-      warmUp.run(target, watcher -> note(target, fanOut.run(0, options.warmUpSeconds(), watcher)));
+      warmUp.run(
+          subject.target, watcher -> note(target, fanOut.run(0, options.warmUpSeconds(), watcher)));
     }
   }
 

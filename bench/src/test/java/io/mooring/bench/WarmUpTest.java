@@ -16,14 +16,19 @@ class WarmUpTest {
       new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
   private final WarmUp warmUp = new WarmUp(MOST_SECONDS, new Progress(nowhere, 1));
 
+  private int compilingSeconds;
+
   /** Warms up a target with one rate for each second, and returns how many seconds that took. */
   private int seconds(String target, int... rates) throws IOException {
     int[] taken = {rates.length};
+    long[] compilerMs = {0};
     warmUp.run(
         target,
+        () -> compilerMs[0],
         watcher -> {
           long done = 0;
           for (int tenth = 1; tenth <= 10 * rates.length; tenth++) {
+            compilerMs[0] += tenth <= 10 * compilingSeconds ? 50 : 0;
             done += rates[(tenth - 1) / 10] / 10;
             if (watcher.mayStop(tenth / 10.0, done)) {
               taken[0] = tenth / 10;
@@ -39,6 +44,12 @@ class WarmUpTest {
     assertThat(seconds("a", 100, 200, 300, 400, 400, 400, 400, 400, 400, 400)).isEqualTo(9);
     assertThat(warmUp.warnings()).isEmpty();
     assertThat(warmUp.curves().get("a")).startsWith(100.0, 100.0, 200.0, 200.0).hasSize(18);
+  }
+
+  @Test
+  void waitsForBusyCompilers() throws IOException {
+    compilingSeconds = 8;
+    assertThat(seconds("a", 100, 100, 100, 100, 100, 100, 100, 100, 100, 100)).isEqualTo(9);
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.mooring.bench.target;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,15 +34,35 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
   private static ProcessUsage of(Path process) {
     try {
       String stat = Files.readString(process.resolve("stat"), StandardCharsets.ISO_8859_1);
-      // The name of the program, in brackets, may contain blanks.
-      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-      long ticks = Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
+
       List<String> status = lines(process.resolve("status"));
-      return new ProcessUsage(
-          ticks * 1_000 / TICKS_PER_SECOND, number(status, "VmRSS:"), number(status, "RssAnon:"));
+      return new ProcessUsage(cpuMs(stat), number(status, "VmRSS:"), number(status, "RssAnon:"));
     } catch (IOException e) {
       return NONE;
     }
+  }
+
+  /** Returns the CPU time of the compilers of those processes that are JVMs. */
+  public static long compilerMs(List<Long> pids) {
+    long sum = 0;
+    for (long pid : pids) {
+      try (DirectoryStream<Path> threads =
+          Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
+        for (Path thread : threads) {
+          String stat = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);
+          sum += stat.contains(" CompilerThre)") ? cpuMs(stat) : 0;
+        }
+      } catch (IOException | DirectoryIteratorException ended) {
+        // What has ended does not compile.
+      }
+    }
+    return sum;
+  }
+
+  private static long cpuMs(String stat) {
+    // The name of the program, in brackets, may contain blanks.
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+    return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * 1_000 / TICKS_PER_SECOND;
   }
 
   private static List<String> lines(Path file) throws IOException {
