@@ -1,7 +1,7 @@
 package io.mooring.base;
 
 import java.nio.ByteBuffer;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,9 @@ public final class ChunkPool {
 
   private final int maxChunks;
   private final AtomicInteger made = new AtomicInteger();
-  private final ConcurrentLinkedQueue<ByteBuffer> free = new ConcurrentLinkedQueue<>();
+
+  /** A stack: the chunk that came back last may still be in the processor's cache. */
+  private final ConcurrentLinkedDeque<ByteBuffer> free = new ConcurrentLinkedDeque<>();
 
   /** Creates a pool that never holds or lends more than {@code maxBytes} in all. */
   public ChunkPool(long maxBytes) {
@@ -36,7 +38,7 @@ public final class ChunkPool {
 
   /** Adds a chunk to the free ones; the next {@link #take} may return it. */
   void giveBack(ByteBuffer chunk) {
-    free.add(chunk.clear());
+    free.push(chunk.clear());
   }
 
   /** Lets new chunks replace lent ones that do not return. The garbage collector frees those. */
