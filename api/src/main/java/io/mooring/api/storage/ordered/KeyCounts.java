@@ -1,6 +1,7 @@
 package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import java.nio.ByteBuffer;
@@ -16,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyCounts {
 
-  /** New parts in one step. Reading their keys takes about a millisecond if they are in memory. */
+  /** New parts of the usual size in one step: about a millisecond if their keys are in memory. */
   private static final int STEP_PARTS = 8;
+
+  /** A store may read the values with their keys, so a step has fewer keys if values are large. */
+  private static final long STEP_BYTES = 4 << 20;
 
   /** Large stores have larger parts, since each commit copies the numbers of all. */
   private static final int MAX_PARTS_LOG2 = 15;
@@ -175,31 +179,40 @@ final class KeyCounts {
   }
 
   /** Returns whether {@link #advance} has something to do. */
-  boolean hasWork(long keyCount) {
-    return end != null || largest(2 * partKeys(keyCount)) >= 0;
+  boolean hasWork(EngineState state) {
+    return end != null || largest(2 * partKeys(state)) >= 0;
   }
 
   /**
    * Counts the next keys that have not been counted yet, or else divides a part that has grown.
    *
    * @param keys reads the commit of these numbers
-   * @param keyCount all keys of that commit
    */
-  KeyCounts advance(VersionReader keys, long keyCount) {
-    int partKeys = partKeys(keyCount);
+  KeyCounts advance(VersionReader keys) {
+    int partKeys = partKeys(keys.state());
+    int parts = Math.max(1, stepKeys(keys.state()) / partKeys);
     byte[] from = end;
     if (from != null) {
-      return extend(keys, from, partKeys);
+      return extend(keys, from, partKeys, parts);
     }
     int grown = largest(2 * partKeys);
-    return grown < 0 ? this : divide(keys, grown, partKeys);
+    return grown < 0
+        ? this
+        : divide(keys, grown, partKeys, Math.min(parts, counts[grown] / partKeys - 1));
   }
 
   /**
    * Returns the number of keys of a new part. It is divided when it has more than twice as many.
    */
-  private int partKeys(long keyCount) {
-    return (int) Math.max(minPartKeys, keyCount >>> MAX_PARTS_LOG2);
+  private int partKeys(EngineState state) {
+    return (int)
+        Math.max(Math.min(minPartKeys, stepKeys(state)), state.keyCount() >>> MAX_PARTS_LOG2);
+  }
+
+  /** Returns how many keys a step may read, unless a single part has more. */
+  private int stepKeys(EngineState state) {
+    long fitting = STEP_BYTES * state.keyCount() / Math.max(1, state.logicalBytes());
+    return (int) Math.max(1, Math.min((long) STEP_PARTS * minPartKeys, fitting));
   }
 
   /** Returns a part with more keys than a limit, or -1. */
@@ -213,9 +226,9 @@ final class KeyCounts {
     return found;
   }
 
-  private KeyCounts extend(VersionReader keys, byte[] from, int partKeys) {
-    byte[][] moreStarts = Arrays.copyOf(starts, starts.length + STEP_PARTS);
-    int[] moreCounts = Arrays.copyOf(counts, counts.length + STEP_PARTS);
+  private KeyCounts extend(VersionReader keys, byte[] from, int partKeys, int parts) {
+    byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
+    int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
     int part = starts.length;
     moreStarts[part] = from;
     try (VersionCursor cursor = keys.range(from, null, Long.MAX_VALUE)) {
@@ -237,30 +250,26 @@ final class KeyCounts {
         null);
   }
 
-  /** Divides a part behind a number of keys. */
-  private KeyCounts divide(VersionReader keys, int part, int partKeys) {
+  /** Cuts new parts off the front of a part, which must have more keys than they. */
+  private KeyCounts divide(VersionReader keys, int part, int partKeys, int parts) {
+    byte[][] moreStarts = Arrays.copyOf(starts, starts.length + parts);
+    int[] moreCounts = Arrays.copyOf(counts, counts.length + parts);
+    System.arraycopy(starts, part, moreStarts, part + parts, starts.length - part);
+    System.arraycopy(counts, part, moreCounts, part + parts, counts.length - part);
+    Arrays.fill(moreCounts, part, part + parts, partKeys);
+    moreCounts[part + parts] -= parts * partKeys;
     try (VersionCursor cursor = keys.range(starts[part], endOf(part), Long.MAX_VALUE)) {
-      for (int i = 0; i <= partKeys; i++) {
+      for (int i = 0; i <= parts * partKeys; i++) {
         if (!cursor.next()) {
           assert false : "a part has fewer keys than were counted";
           return cleared();
         }
+        if (i > 0 && i % partKeys == 0) {
+          moreStarts[part + i / partKeys] = VersionSlot.bytesOf(cursor.key().duplicate());
+        }
       }
-      byte[][] moreStarts = insert(starts, part + 1);
-      moreStarts[part + 1] = VersionSlot.bytesOf(cursor.key().duplicate());
-      int[] moreCounts = new int[counts.length + 1];
-      System.arraycopy(counts, 0, moreCounts, 0, part);
-      System.arraycopy(counts, part, moreCounts, part + 1, counts.length - part);
-      moreCounts[part] = partKeys;
-      moreCounts[part + 1] -= partKeys;
-      return new KeyCounts(minPartKeys, moreStarts, moreCounts, end);
     }
-  }
-
-  private static byte[][] insert(byte[][] starts, int at) {
-    byte[][] more = Arrays.copyOf(starts, starts.length + 1);
-    System.arraycopy(starts, at, more, at + 1, starts.length - at);
-    return more;
+    return new KeyCounts(minPartKeys, moreStarts, moreCounts, end);
   }
 
   /** Collects the keys that a batch creates and deletes. */

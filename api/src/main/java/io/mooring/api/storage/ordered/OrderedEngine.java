@@ -272,15 +272,14 @@ public final class OrderedEngine implements MvccEngine {
       trim(TRIM_ROWS);
       countKeys();
     }
-    return trimmer.hasWork() || heap.counts().hasWork(heap.state().keyCount());
+    return trimmer.hasWork() || heap.counts().hasWork(heap.state());
   }
 
   /** Takes a small step towards complete {@link KeyCounts}. */
   private void countKeys() {
-    long keyCount = heap.state().keyCount();
-    if (heap.counts().hasWork(keyCount)) {
+    if (heap.counts().hasWork(heap.state())) {
       try (Snapshot snapshot = snapshot()) {
-        heap = heap.with(heap.counts().advance(snapshot, keyCount));
+        heap = heap.with(heap.counts().advance(snapshot));
       }
     }
   }

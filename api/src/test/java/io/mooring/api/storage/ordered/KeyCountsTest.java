@@ -28,13 +28,7 @@ class KeyCountsTest {
         10,
         random -> {
           HeapHarness harness = new HeapHarness(HeapHarness.tiny(), false);
-          EngineConfig config =
-              EngineConfig.of(
-                  Path.of("counts"),
-                  cause -> {
-                    throw cause;
-                  },
-                  new PinRegistry());
+          EngineConfig config = config();
           MvccEngine engine = harness.open(config);
           for (int turn = 0; turn < 400; turn++) {
             write(engine, random, turn % 100 < 70);
@@ -53,6 +47,50 @@ class KeyCountsTest {
           assertThat(count(engine, new byte[0], null)).isEqualTo(engine.state().keyCount());
           engine.close();
         });
+  }
+
+  @Test
+  void aStepDividesAGrownPartSeveralTimes() {
+    assertThat(stepsToCount(40_000, 10)).isBetween(9, 11);
+  }
+
+  @Test
+  void aStepReadsAFewMegabytesOfLargeValues() {
+    assertThat(stepsToCount(400, 100_000)).isBetween(7, 11);
+  }
+
+  /** Returns after how many steps a store that began empty has divided its new keys into parts. */
+  private static int stepsToCount(int keys, int valueBytes) {
+    try (MvccEngine engine = new HeapHarness(HeapHarness.tiny(), false).open(config())) {
+      KeyCounts.Editor editor;
+      try (Snapshot empty = engine.snapshot()) {
+        editor = new KeyCounts.Editor(KeyCounts.none(512).advance(empty));
+      }
+      WriteBatch batch = engine.begin();
+      byte[] value = new byte[valueBytes];
+      for (int i = 0; i < keys; i++) {
+        byte[] key = ByteBuffer.allocate(4).putInt(i).array();
+        batch.put(new Revision(2, i), key, 2, 1, 0, value);
+        editor.add(key, 1);
+      }
+      batch.commit(1, 1, 2, -1);
+      int steps = 0;
+      try (Snapshot full = engine.snapshot()) {
+        for (KeyCounts counts = editor.freeze(); counts.hasWork(full.state()); steps++) {
+          counts = counts.advance(full);
+        }
+      }
+      return steps;
+    }
+  }
+
+  private static EngineConfig config() {
+    return EngineConfig.of(
+        Path.of("counts"),
+        cause -> {
+          throw cause;
+        },
+        new PinRegistry());
   }
 
   /** Writes up to 40 changes in a few revisions; mostly new keys, or mostly deletes. */
