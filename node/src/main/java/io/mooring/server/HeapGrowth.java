@@ -1,0 +1,91 @@
+package io.mooring.server;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps the heap of a member with little live data small. The parallel collector of Java 25 does
+ * not collect its old generation while it can still enlarge it. Rows that wait for the store get
+ * there, so writes alone would fill a quarter of the machine with garbage.
+ *
+ * <p>A collection stops the member, for a time that follows the live data. So collections are rare,
+ * and a heap with much live data is left to the JVM.
+ */
+final class HeapGrowth {
+  /** Live data up to which a collection is much shorter than an election timeout. */
+  private static final long MAX_LIVE_BYTES = 96 << 20;
+
+  /** A larger old generation is never collected here: all of it might be live. */
+  private static final long MAX_USED_BYTES = 384 << 20;
+
+  /** Growth of the old generation that is worth a collection. */
+  private static final long GROWTH_BYTES = 64 << 20;
+
+  /** These collections take at most one part in so many of the time. */
+  private static final int TIME_PART = 200;
+
+  private static final int FIRST_JAVA_RELEASE = 25;
+
+  private final LongSupplier usedBytes;
+  private final Runnable collect;
+  private final LongSupplier clockNs;
+  private long liveBytes;
+  private long notBeforeNs;
+
+  /**
+   * Creates the limit for one heap.
+   *
+   * @param usedBytes of the old generation, garbage included
+   * @param collect runs a full collection
+   */
+  HeapGrowth(LongSupplier usedBytes, Runnable collect, LongSupplier clockNs) {
+    this.usedBytes = usedBytes;
+    this.collect = collect;
+    this.clockNs = clockNs;
+    this.notBeforeNs = clockNs.getAsLong();
+  }
+
+  /** Watches the heap of this process until its end, if its collector needs that. */
+  static void limit() {
+    if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
+      Thread thread = new Thread(HeapGrowth::watch, "heap-growth");
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  private static void watch() {
+    for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+      if (pool.getName().equals("PS Old Gen")) {
+        new HeapGrowth(() -> pool.getUsage().getUsed(), System::gc, System::nanoTime).run();
+      }
+    }
+  }
+
+  private void run() {
+    try {
+      while (true) {
+        TimeUnit.SECONDS.sleep(1);
+        check();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Collects the heap if that is due. */
+  void check() {
+    long used = usedBytes.getAsLong();
+    liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself
+    long beganNs = clockNs.getAsLong();
+    boolean large = liveBytes > MAX_LIVE_BYTES || used > MAX_USED_BYTES;
+    if (large || used - liveBytes < GROWTH_BYTES || beganNs - notBeforeNs < 0) {
+      return;
+    }
+    collect.run();
+    liveBytes = usedBytes.getAsLong();
+    notBeforeNs = beganNs + (clockNs.getAsLong() - beganNs) * TIME_PART;
+  }
+}
