@@ -35,6 +35,12 @@ final class CatchUp {
   /** Delay before a read that failed, or found all readers busy, is tried again. */
   private static final long RETRY_NS = 10_000_000;
 
+  /** A group pauses for at most so many times the duration of its last slice. */
+  private static final int PAUSE_FACTOR = 5;
+
+  private static final long MAX_PAUSE_NS = 100_000_000;
+  private static final long PAUSE_STEP_NS = 1_000_000;
+
   private final WatchHub hub;
   private final WatchLimits limits;
   private final ReaderPool readers;
@@ -65,6 +71,12 @@ final class CatchUp {
     private long nextRevision;
     private int prevKvCount;
     private @Nullable RangeUnion interest;
+
+    /** When the current slice was begun. */
+    private long beganNs;
+
+    /** The hub's revision at that time. */
+    private long beganRevision;
 
     Group(long nextRevision) {
       this.nextRevision = nextRevision;
@@ -146,6 +158,8 @@ final class CatchUp {
   private void start(Group picked) {
     Group group = mergeReachable(picked);
     busy.add(group);
+    group.beganNs = hub.loop().nowNs();
+    group.beganRevision = hub.revision();
     Slice recent = recentSlice(group);
     if (recent != null) {
       // In its own turn, because the end of a delivery starts the next one.
@@ -209,6 +223,31 @@ final class CatchUp {
                 retryScheduled = false;
                 startReads();
               });
+    }
+  }
+
+  /**
+   * Leaves the processor to writers before a group reads its next slice; without writes there is no
+   * pause. The pause ends when they have written half as many revisions as the slice had, so the
+   * group still gains on them.
+   */
+  private void yieldToWriters(Group group, Slice slice) {
+    long nowNs = hub.loop().nowNs();
+    long pauseNs =
+        hub.revision() == group.beganRevision
+            ? 0
+            : Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * (nowNs - group.beganNs));
+    pause(group, nowNs + pauseNs, group.beganRevision + (slice.to() - slice.from()) / 2);
+  }
+
+  private void pause(Group group, long untilNs, long untilRevision) {
+    // A group that pauses stays busy, and must not keep idle groups from their reads.
+    if (untilNs - hub.loop().nowNs() < PAUSE_STEP_NS
+        || hub.revision() >= untilRevision
+        || !idle.isEmpty()) {
+      deliveryEnded(group);
+    } else {
+      hub.loop().timer(PAUSE_STEP_NS, () -> pause(group, untilNs, untilRevision));
     }
   }
 
@@ -348,7 +387,7 @@ final class CatchUp {
         }
         Slice following = recentSlice(group);
         if (following == null) {
-          deliveryEnded(group);
+          yieldToWriters(group, slice);
           return false;
         }
         slice = following;

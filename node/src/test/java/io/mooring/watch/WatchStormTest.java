@@ -23,6 +23,7 @@ class WatchStormTest {
   private static final int WRITTEN_MEANWHILE = 200;
 
   @TempDir Path directory;
+  private int worlds;
 
   @Test
   @Covers("O3")
@@ -79,6 +80,37 @@ class WatchStormTest {
     }
   }
 
+  @Test
+  void aWatcherFarBehindYieldsToWritersAndStillCatchesUp() {
+    int aloneMs = catchUpMs(0);
+    assertThat(catchUpMs(5)).isBetween(2 * aloneMs, 7 * aloneMs);
+    // These writers would outrun a watcher that always made its longest pause.
+    assertThat(catchUpMs(60)).isBetween(2 * aloneMs, 7 * aloneMs);
+  }
+
+  /** Returns how long a watcher needs for 30,000 revisions, if a read of 1,000 takes 4 ms. */
+  private int catchUpMs(int writesPerMs) {
+    HubWorld world = world();
+    world.compacts = false;
+    while (world.revision < 30_000) {
+      world.apply.execute(() -> world.writeBatch(1_000, KEYS));
+      world.sim.runReady();
+    }
+    world.reader.slowDown(() -> 4_000_000);
+    FakeWatchStream stream = new FakeWatchStream(Integer.MAX_VALUE);
+    world.client.execute(() -> create(world.hub.open(stream), HubWorld.ALL_KEYS, 1));
+    int ms = 0;
+    for (; world.hub.syncedCount() == 0 && ms < 2_000; ms++) {
+      for (int i = 0; i < writesPerMs; i++) {
+        world.apply.execute(() -> world.writeBatch(1, KEYS));
+      }
+      world.sim.advance(1_000_000);
+    }
+    stream.take(Integer.MAX_VALUE);
+    assertThat(events(stream)).isEqualTo(world.history.size());
+    return ms;
+  }
+
   /** Some clients create all their watchers on one stream, most of them for different keys. */
   @Test
   @Timeout(60) // takes seconds; an algorithm with quadratic cost would take much longer
@@ -124,7 +156,7 @@ class WatchStormTest {
 
   private HubWorld world() {
     WatchLimits limits = WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600_000_000_000L);
-    return new HubWorld(11, directory, limits);
+    return new HubWorld(11, directory.resolve("world-" + worlds++), limits);
   }
 
   private static void write(HubWorld world, int count) {
