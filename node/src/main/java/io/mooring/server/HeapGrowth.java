@@ -1,5 +1,9 @@
 package io.mooring.server;
 
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Periodic;
+import io.mooring.eventloop.ThreadLoop;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +30,8 @@ final class HeapGrowth {
   /** These collections take at most one part in so many of the time. */
   private static final int TIME_PART = 200;
 
+  private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
   private static final int FIRST_JAVA_RELEASE = 25;
 
   private final LongSupplier usedBytes;
@@ -48,30 +54,21 @@ final class HeapGrowth {
   }
 
   /** Watches the heap of this process until its end, if its collector needs that. */
-  static void limit() {
+  static void limit(FatalHandler fatal) {
     if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
-      Thread thread = new Thread(HeapGrowth::watch, "heap-growth");
-      thread.setDaemon(true);
-      thread.start();
+      // The thread also looks for the pool: loading the management classes would delay a start.
+      Loop loop = new ThreadLoop("heap-growth", fatal);
+      loop.execute(() -> watch(loop));
     }
   }
 
-  private static void watch() {
+  private static void watch(Loop loop) {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("PS Old Gen")) {
-        new HeapGrowth(() -> pool.getUsage().getUsed(), System::gc, System::nanoTime).run();
+        HeapGrowth growth =
+            new HeapGrowth(() -> pool.getUsage().getUsed(), System::gc, loop::nowNs);
+        new Periodic(loop, CHECK_INTERVAL_NS, growth::check).start();
       }
-    }
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        TimeUnit.SECONDS.sleep(1);
-        check();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 

@@ -83,7 +83,7 @@ final class MemberProcess {
     if (!log.isInfoEnabled() || !config.logs().outputs().contains("stderr")) {
       terminal.println(ready);
     }
-    HeapGrowth.limit();
+    HeapGrowth.limit(this::fatal);
   }
 
   /**
