@@ -386,7 +386,10 @@ final class Leader implements Role {
   long firstLackingIndex() {
     long first = Long.MAX_VALUE;
     for (long member : raft.configuration().members()) {
-      first = member == raft.memberId() ? first : Math.min(first, matchIndex(member) + 1);
+      if (member != raft.memberId()) {
+        Progress each = progress.get(member);
+        first = Math.min(first, each == null ? 1 : each.firstLackingIndex());
+      }
     }
     return first;
   }
@@ -408,10 +411,9 @@ final class Leader implements Role {
     return false;
   }
 
-  /** The same, but also for a member that is silent while its snapshot may still be resumed. */
+  /** The same, but also for a member that has been silent for a while. */
   boolean hasSnapshotRecipient() {
-    return isSendingSnapshot()
-        || progress.values().stream().anyMatch(each -> each.state() == Progress.State.SNAPSHOT);
+    return progress.values().stream().anyMatch(Progress::isSnapshotRecipient);
   }
 
   // Commit and configuration.
@@ -527,7 +529,7 @@ final class Leader implements Role {
   }
 
   private void needsSnapshot(long member, Progress to) {
-    to.needsSnapshot();
+    to.needsSnapshot(log.appliedIndex());
     raft.sendSnapshot(member);
   }
 

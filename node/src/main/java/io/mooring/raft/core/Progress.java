@@ -43,6 +43,15 @@ final class Progress {
   /** The member was sent a snapshot, and since then has neither caught up nor gone silent. */
   private boolean needsLogAfterSnapshot;
 
+  /** Quorum checks that a silent member may miss before the leader gives up its log on disk. */
+  private static final int PATIENCE_CHECKS = 60;
+
+  /** What is left of {@link #PATIENCE_CHECKS}; 0 unless the member catches up after a snapshot. */
+  private int patienceChecks;
+
+  /** The last snapshot for this member holds at least the entries up to here. */
+  private long snapshotIndex;
+
   /** Whether a message has arrived since the last quorum check (R16). */
   private boolean active;
 
@@ -133,10 +142,21 @@ final class Progress {
     return state != State.SNAPSHOT;
   }
 
-  /** The log does not have the member's next entry, so a snapshot is sent instead. */
-  void needsSnapshot() {
+  /**
+   * The log does not have the member's next entry, so a snapshot is sent instead.
+   *
+   * @param appliedIndex of the leader now; the snapshot is taken later
+   */
+  void needsSnapshot(long appliedIndex) {
     become(State.SNAPSHOT);
     needsLogAfterSnapshot = true;
+    patienceChecks = PATIENCE_CHECKS;
+    snapshotIndex = appliedIndex;
+  }
+
+  /** First index that the member has neither acknowledged nor is going to get with a snapshot. */
+  long firstLackingIndex() {
+    return Math.max(matchIndex, snapshotIndex) + 1;
   }
 
   // Receiving.
@@ -256,8 +276,17 @@ final class Progress {
     return needsLogAfterSnapshot;
   }
 
+  /**
+   * The same for the log on disk. Space there is cheap compared with another snapshot, so this
+   * outlasts a pause or a restart of the member.
+   */
+  boolean isSnapshotRecipient() {
+    return state == State.SNAPSHOT || patienceChecks > 0;
+  }
+
   /** Everything in the log has been sent. */
   void caughtUp() {
+    patienceChecks = 0;
     needsLogAfterSnapshot = false;
   }
 
@@ -267,6 +296,9 @@ final class Progress {
     active = false;
     // A member that answers again may resume its snapshot.
     needsLogAfterSnapshot = was && (needsLogAfterSnapshot || state == State.SNAPSHOT);
+    if (isSnapshotRecipient()) {
+      patienceChecks = was || state == State.SNAPSHOT ? PATIENCE_CHECKS : patienceChecks - 1;
+    }
     return was;
   }
 

@@ -50,6 +50,9 @@ final class Member {
   /** Time to load a received snapshot, unless the settings ask for random times. */
   long loadingNs;
 
+  /** Whether the disk never has room for a snapshot; otherwise it sometimes lacks it. */
+  boolean refusesSnapshots;
+
   /** Whether the log's disk is full. */
   boolean diskFull;
 
@@ -67,7 +70,8 @@ final class Member {
     EngineKind[] kinds = EngineKind.values();
     EngineKind one = world.settings.engine();
     this.engine = one == null ? kinds[random.nextInt(kinds.length)] : one;
-    this.shelf = new EngineStorage(root, engine, world.network::diskIsFull);
+    this.shelf =
+        new EngineStorage(root, engine, () -> refusesSnapshots || world.network.diskIsFull());
     this.disk = new SimFileStore(random.nextLong());
     long drift = world.settings.driftPpm();
     this.driftPpm = drift == 0 ? 0 : random.nextLong(-drift, drift + 1);

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.log.SegmentLog;
 import io.mooring.sim.ConfigBuilder;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
@@ -130,6 +131,39 @@ class CatchUpTest {
     away.loadingNs = world.nowNs() - beganNs; // for twice as many writes as the log holds
     writeAndCatchUp(away, 1_000);
     assertThat(snapshots()).isEqualTo(1);
+  }
+
+  @Test
+  @Covers("R25")
+  void theLogIsHeldForAMemberThatFallsSilentAfterItsSnapshot() {
+    Member away = follower();
+    write(leader());
+    world.crash(away, false);
+    world.await("writes", 100 * Settings.SECOND, () -> written >= 8_000);
+    away.loadingNs = Settings.SECOND;
+    world.start(away);
+    world.await("the snapshot", 100 * Settings.SECOND, () -> away.appliedIndex > 7_000);
+    world.crash(away, false);
+    world.run(3 * Settings.SECOND);
+    writeAndCatchUp(away, 1);
+    assertThat(snapshots()).isEqualTo(1);
+  }
+
+  /** Each attempt sends a newer snapshot, so the entries behind an earlier one are of no use. */
+  @Test
+  @Covers("R25")
+  void noLogIsHeldForAMemberThatRefusesEverySnapshot() {
+    Member away = follower();
+    away.refusesSnapshots = true;
+    write(leader());
+    world.crash(away, false);
+    world.await("writes", 100 * Settings.SECOND, () -> written >= 1_500);
+    world.start(away);
+    world.await("more writes", 100 * Settings.SECOND, () -> written >= 3_000);
+
+    SegmentLog log = java.util.Objects.requireNonNull(leader().life).log;
+    assertThat(snapshots()).isGreaterThan(1);
+    assertThat(log.last().index() - log.previous().index()).isLessThan(700);
   }
 
   /** While it loads the snapshot, the others again write more than they keep in memory. */
