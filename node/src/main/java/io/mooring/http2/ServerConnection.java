@@ -483,8 +483,11 @@ public final class ServerConnection extends ByteToMessageDecoder {
     } catch (RuntimeException e) {
       failUnexpectedly(e);
     }
-    writeFrames();
-    sendScheduled = frames.size() > 0 || (!nextTurns().isEmpty() && channel.isWritable());
+    // While the socket is full, frames share one buffer; each write would keep its own.
+    if (channel.isWritable() || state != State.OPEN) {
+      writeFrames();
+    }
+    sendScheduled = channel.isWritable() && (frames.size() > 0 || !nextTurns().isEmpty());
     if (sendScheduled) {
       // Unlike a plain task, a scheduled one lets the event loop read from its sockets first.
       context.executor().schedule(sendTask, 0, TimeUnit.NANOSECONDS);
@@ -526,6 +529,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     if (state == State.OPEN) {
       state = State.DRAINING;
       frames.goAway(lastAcceptedId, NO_ERROR.code(), "");
+      scheduleSend();
       closeAfter(SHUTDOWN_SECONDS);
     }
   }
@@ -552,8 +556,12 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   private void closeAfter(long seconds) {
-    Future<?> timer = context.executor().schedule(() -> context.close(), seconds, TimeUnit.SECONDS);
+    Future<?> timer = schedule(() -> context.close(), seconds);
     channel.closeFuture().addListener(closed -> timer.cancel(false));
+  }
+
+  Future<?> schedule(Runnable task, long delaySeconds) {
+    return context.executor().schedule(task, delaySeconds, TimeUnit.SECONDS);
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.mooring.http2;
 
 import io.mooring.base.Check;
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.util.concurrent.Future;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -26,6 +28,9 @@ public final class ServerStream {
   /** With more waiting data the stream is full, however fast its client is. */
   private static final int FULL_BYTES = 256 << 10;
 
+  /** Time in which a client may end a request that has been answered already. */
+  static final long LINGER_SECONDS = 2;
+
   private final ServerConnection connection;
   private final int id;
   private final ReceiveWindow receiveWindow;
@@ -47,6 +52,9 @@ public final class ServerStream {
   private boolean answered;
   private boolean responseEnded;
   private boolean closed;
+
+  /** Runs from the end of the response to that of the request; null in the usual order. */
+  private @Nullable Future<?> lingering;
 
   /** Receives what the client does with a stream. */
   public interface Listener {
@@ -349,12 +357,21 @@ public final class ServerStream {
   // The end
 
   /**
-   * The stream stays open for the rest of the request. A reset would be legal, but some clients and
-   * proxies then drop the response.
+   * The stream stays open for the rest of the request: some clients and proxies drop a response
+   * that a reset follows at once. A Go client, however, never ends a request that was answered
+   * while it was sending, so the reset comes a little later.
    */
   private void endResponse() {
     responseEnded = true;
     closeIfEnded();
+    if (!closed) {
+      lingering = connection.schedule(this::stopLingering, LINGER_SECONDS);
+    }
+  }
+
+  private void stopLingering() {
+    connection.controlFrame().reset(id, Http2Error.NO_ERROR.code());
+    abort();
   }
 
   private void closeIfEnded() {
@@ -383,6 +400,9 @@ public final class ServerStream {
 
   private void close() {
     closed = true;
+    if (lingering != null) {
+      lingering.cancel(false);
+    }
     connection.remove(this, unconsumedBytes);
     ArrayDeque<Part> dropped = queue;
     if (dropped != null) {

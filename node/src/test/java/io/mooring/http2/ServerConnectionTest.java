@@ -192,6 +192,25 @@ class ServerConnectionTest {
     assertThat(channel.isOpen()).isFalse();
   }
 
+  /** A Go client sends nothing more on a stream that was answered while it was sending. */
+  @Test
+  void aRequestThatNeverEndsIsResetSomeTimeAfterItsResponse() {
+    for (int i = 0; i < MAX_STREAMS; i++) {
+      open(0).stream.writeHeaders(OK, true);
+    }
+    send(DATA, END_STREAM, lastId, new byte[0]);
+    assertThat(received(RST_STREAM)).isEmpty();
+
+    channel.advanceTimeBy(ServerStream.LINGER_SECONDS, TimeUnit.SECONDS);
+
+    assertThat(received(RST_STREAM))
+        .hasSize(MAX_STREAMS - 1)
+        .allSatisfy(reset -> assertThat(reset.payload()).isEqualTo(code(Http2Error.NO_ERROR)));
+    open(END_STREAM);
+    open(END_STREAM);
+    assertThat(requests).hasSize(MAX_STREAMS + 2);
+  }
+
   @Test
   void malformedHeadersEndOnlyTheirStream() {
     open(END_STREAM);
@@ -244,6 +263,19 @@ class ServerConnectionTest {
       send(PING, 0, 0, new byte[8]);
     }
     assertThat(RawHttp2.reason(only(GOAWAY))).isEqualTo("11 the client does not read");
+  }
+
+  @Test
+  void acknowledgementsForAFullSocketShareOneBuffer() {
+    setWritable(false);
+    for (int i = 0; i < 100; i++) {
+      send(PING, 0, 0, new byte[8]);
+    }
+    setWritable(true);
+    channel.runPendingTasks();
+
+    assertThat(channel.outboundMessages()).hasSize(1);
+    assertThat(received(PING)).hasSize(100);
   }
 
   @Test
