@@ -15,6 +15,12 @@ public final class StatusMapper {
   private static final Logger LOG = LoggerFactory.getLogger(StatusMapper.class);
   private static final char[] HEX = "0123456789ABCDEF".toCharArray();
 
+  /**
+   * Some texts repeat a header of the request, and wait on the heap for a client that does not
+   * read. Encoded, this many characters still fit into the memory that is reckoned for a stream.
+   */
+  private static final int MAX_TEXT_CHARS = 500;
+
   private StatusMapper() {}
 
   /**
@@ -29,7 +35,10 @@ public final class StatusMapper {
 
   /** Maps an error. */
   public static Ending of(WireError error) {
-    return new Ending(GrpcStatus.valueOf(error.code().number()), percentEncode(error.text()));
+    String text = error.text();
+    String shown =
+        text.length() > MAX_TEXT_CHARS ? text.substring(0, MAX_TEXT_CHARS) + "..." : text;
+    return new Ending(GrpcStatus.valueOf(error.code().number()), percentEncode(shown));
   }
 
   /**

@@ -181,6 +181,22 @@ class GrpcHandlerTest {
     assertThat(status.getDescription()).isEqualTo("boom % ü");
   }
 
+  /** The text waits on the heap for a client that does not read. */
+  @Test
+  void aRefusalRepeatsOnlyTheBeginningOfALongPath() {
+    Status status =
+        catchThrowableOfType(
+                StatusRuntimeException.class,
+                () ->
+                    wire.call(
+                        "/etcdserverpb.KV/" + "x".repeat(7_000),
+                        key("a", 0),
+                        PutResponse.getDefaultInstance()))
+            .getStatus();
+    assertThat(status.getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
+    assertThat(status.getDescription()).endsWith("xxx...").hasSizeLessThan(600);
+  }
+
   @Test
   void refusesOversizedMessages() {
     PutRequest tooLarge = key("a", WireFixture.MAX_MESSAGE_BYTES);
