@@ -21,6 +21,8 @@ import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.DeferredReads;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Applier;
@@ -54,7 +56,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on the apply loop, whose tasks may block: a commit waits while the engine's write-behind
  * buffer is full, and this slows down the whole system as intended. Any exception here stops the
- * member, and no command of the batch is acknowledged.
+ * member, and no command of the batch is acknowledged. The delete of a large range would take
+ * seconds, and is left to a {@link BackgroundDelete}.
  */
 public final class ApplyDriver implements Applier {
 
@@ -86,7 +89,7 @@ public final class ApplyDriver implements Applier {
 
   private final Loop loop;
 
-  /** Replaced when a snapshot from another member is installed. */
+  /** Replaced by a snapshot from another member, and by a preview during a large delete. */
   private MvccEngine engine;
 
   private Machine machine;
@@ -103,6 +106,15 @@ public final class ApplyDriver implements Applier {
   private final List<ConfigurationChange> configurationChanges = new ArrayList<>();
   private final CompactionWaiters compactionWaiters = new CompactionWaiters();
   private Prefetcher prefetcher = new Prefetcher(task -> {});
+  private BackgroundDelete.@Nullable Config largeDeletes;
+  private @Nullable BackgroundDelete deleting;
+
+  /**
+   * Entries and other steps that wait for the end of {@link #deleting}, in the order of their
+   * arrival. The raft core limits the entries, as it does for the mailbox.
+   */
+  private final List<Runnable> held = new ArrayList<>();
+
   private @Nullable WriteBatch batch;
   private int batchEntries;
   private long batchBytes;
@@ -154,6 +166,19 @@ public final class ApplyDriver implements Applier {
   /** Sets the threads of the {@link Prefetcher}; without them nothing is read ahead. Any thread. */
   public void prefetchOn(Executor threads) {
     loop.execute(() -> prefetcher = new Prefetcher(threads));
+  }
+
+  /**
+   * Lets large ranges be deleted in the background; without this call the apply thread deletes
+   * them. Any thread.
+   *
+   * @param background a loop whose tasks may block, and that does nothing else
+   * @param minKeys number of keys from which a range is large, 1 or more
+   * @param maxPreviewBytes heap for the writes that pass such a delete; further ones wait for it
+   */
+  public void deleteOn(Loop background, int minKeys, long maxPreviewBytes) {
+    loop.execute(
+        () -> largeDeletes = new BackgroundDelete.Config(background, minKeys, maxPreviewBytes));
   }
 
   /** Returns the newest view. Any thread. */
@@ -232,21 +257,19 @@ public final class ApplyDriver implements Applier {
    */
   public Future<ViewSnapshot> freeze(Loop caller) {
     Reply<ViewSnapshot> reply = Reply.on(caller);
-    loop.execute(
-        () ->
-            guarded(
-                () -> {
-                  try {
-                    Snapshot snapshot = engine.snapshot();
-                    Check.that(
-                        snapshot.state().appliedIndex() == view.appliedIndex(),
-                        "engine and view differ (M11)");
-                    replies.succeed(reply, new ViewSnapshot(view, snapshot));
-                  } catch (EngineException e) {
-                    replies.fail(reply, e);
-                  }
-                  replies.flush();
-                }));
+    onRealEngine(
+        () -> {
+          try {
+            Snapshot snapshot = engine.snapshot();
+            Check.that(
+                snapshot.state().appliedIndex() == view.appliedIndex(),
+                "engine and view differ (M11)");
+            replies.succeed(reply, new ViewSnapshot(view, snapshot));
+          } catch (EngineException e) {
+            replies.fail(reply, e);
+          }
+          replies.flush();
+        });
     return reply.promise().future();
   }
 
@@ -264,24 +287,22 @@ public final class ApplyDriver implements Applier {
    */
   public Future<View> replaceEngine(Loop caller, MvccEngine next) {
     Reply<View> reply = Reply.on(caller);
-    loop.execute(
-        () ->
-            guarded(
-                () -> {
-                  Check.that(batch == null, "the engine was replaced during a batch (R24)");
-                  Machine restored = Machine.restore(next);
-                  Check.that(
-                      restored.appliedIndex() > machine.appliedIndex(),
-                      "the installed snapshot is not newer (R24)",
-                      restored.appliedIndex());
-                  machine = restored;
-                  engine = next;
-                  publish();
-                  release(engine.reclaimedRevision());
-                  scheduleMaintenance();
-                  replies.succeed(reply, view);
-                  replies.flush();
-                }));
+    onRealEngine(
+        () -> {
+          Check.that(batch == null, "the engine was replaced during a batch (R24)");
+          Machine restored = Machine.restore(next);
+          Check.that(
+              restored.appliedIndex() > machine.appliedIndex(),
+              "the installed snapshot is not newer (R24)",
+              restored.appliedIndex());
+          machine = restored;
+          engine = next;
+          publish();
+          release(engine.reclaimedRevision());
+          scheduleMaintenance();
+          replies.succeed(reply, view);
+          replies.flush();
+        });
     return reply.promise().future();
   }
 
@@ -294,18 +315,29 @@ public final class ApplyDriver implements Applier {
    */
   public Future<Long> stop(Loop caller) {
     Reply<Long> reply = Reply.on(caller);
-    loop.execute(
-        () ->
-            guarded(
-                () -> {
-                  stopped = true;
-                  compactionWaiters.failAll(EtcdError.STOPPED);
-                  replies.flush();
-                  engine.close();
-                  replies.succeed(reply, engine.durableIndex());
-                  replies.flush();
-                }));
+    onRealEngine(
+        () -> {
+          stopped = true;
+          compactionWaiters.failAll(EtcdError.STOPPED);
+          replies.flush();
+          engine.close();
+          replies.succeed(reply, engine.durableIndex());
+          replies.flush();
+        });
     return reply.promise().future();
+  }
+
+  /** Runs a step after all entries that have arrived are in the real engine. Any thread. */
+  private void onRealEngine(Runnable step) {
+    loop.execute(() -> guarded(() -> runOrHold(step)));
+  }
+
+  private void runOrHold(Runnable step) {
+    if (deleting == null) {
+      step.run();
+    } else {
+      held.add(() -> runOrHold(step));
+    }
   }
 
   private void receive(List<Committed> turn) {
@@ -330,28 +362,56 @@ public final class ApplyDriver implements Applier {
         Check.that(reply == null, "an entry with a caller was applied twice (R26)", entry.index());
         continue;
       }
-      apply(entry, reply);
+      if (!tryApply(entry, reply)) {
+        Committed rest = committed.from(i);
+        held.add(() -> receive(List.of(rest)));
+        return;
+      }
       if (batchEntries >= MAX_COMMIT_ENTRIES || batchBytes >= MAX_COMMIT_BYTES) {
         commit();
       }
     }
   }
 
-  private void apply(Entry entry, @Nullable Reply<Outcome> reply) {
+  /** Applies an entry, unless it must wait for the end of a large delete. */
+  private boolean tryApply(Entry entry, @Nullable Reply<Outcome> reply) {
+    BackgroundDelete running = deleting;
+    if (running != null && !(held.isEmpty() && running.acceptsEntries())) {
+      return false;
+    }
+    byte[] data = CommandEntry.command(entry);
+    Command command = data == null ? null : CommandCodec.decode(data);
+    BackgroundDelete.Config config = largeDeletes;
+    if (command != null && command.hasDeleteRange() && config != null) {
+      KeyRange keys = machine.largeDelete(batch(), command, config.minKeys());
+      if (keys != null && running != null) {
+        return false; // one at a time
+      }
+      if (keys != null) {
+        preview(entry, keys, config, reply).start(entry, command, budgetFor(reply));
+        return true;
+      }
+    }
+    apply(entry, command, reply);
+    if (running != null) {
+      running.add(entry);
+    }
+    return true;
+  }
+
+  private void apply(Entry entry, @Nullable Command command, @Nullable Reply<Outcome> reply) {
     WriteBatch open = batch();
     batchEntries++;
     batchBytes += entry.data().length;
-    byte[] data = CommandEntry.command(entry);
-    if (data == null) {
+    if (command == null) {
       Check.that(reply == null, "an entry without a command has a caller", entry.index());
       machine.skip(entry.index(), entry.term());
       recordConfiguration(entry, true);
       return;
     }
     long beganNs = loop.nowNs();
-    Command command = CommandCodec.decode(data);
-    ResponseBudget budget = reply == null ? ResponseBudget.unwanted() : ResponseBudget.small();
-    Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
+    Outcome outcome =
+        machine.apply(open, entry.index(), entry.term(), command, effects, budgetFor(reply));
     long tookNs = loop.nowNs() - beganNs;
     meter.applied(command.getBodyCase(), outcome.refusal() == null, tookNs);
     if (tookNs > slowNs) {
@@ -361,7 +421,7 @@ public final class ApplyDriver implements Applier {
           "applying entry {}, a {} of {} bytes, took {} ms",
           entry.index(),
           command.getBodyCase(),
-          data.length,
+          entry.data().length,
           TimeUnit.NANOSECONDS.toMillis(tookNs));
     }
     recordConfiguration(entry, outcome.refusal() == null);
@@ -371,19 +431,51 @@ public final class ApplyDriver implements Applier {
     if (command.hasCompaction() && command.getCompaction().getPhysical()) {
       replyWhenReclaimed(command.getCompaction().getRevision(), reply, outcome);
     } else {
-      replies.succeed(
-          reply, outcome.deferred() == null ? outcome : pin(outcome, outcome.deferred()));
+      replies.succeed(reply, pinned(outcome, engine));
     }
   }
 
+  private static ResponseBudget budgetFor(@Nullable Reply<Outcome> reply) {
+    return reply == null ? ResponseBudget.unwanted() : ResponseBudget.small();
+  }
+
   /**
-   * Pins the revisions of a deferred read. No other command has been applied since, so no
-   * compaction can have removed them.
+   * Publishes a range as deleted, and goes on with a preview. The view has no events for this
+   * revision, so watch hubs read them from the engine.
+   *
+   * @return the real delete, not started yet
    */
-  private Outcome pin(Outcome outcome, DeferredReads reads) {
+  private BackgroundDelete preview(
+      Entry entry, KeyRange keys, BackgroundDelete.Config config, @Nullable Reply<Outcome> reply) {
+    commit();
+    RangeTombstoneEngine deleted =
+        new RangeTombstoneEngine(engine, keys, entry.index(), entry.term());
+    BackgroundDelete background =
+        new BackgroundDelete(
+            config,
+            step -> loop.execute(() -> guarded(step)),
+            fatal,
+            machine,
+            deleted,
+            new DeleteResults(reply));
+    deleting = background;
+    machine = machine.preview(deleted);
+    engine = deleted;
+    publish();
+    return background;
+  }
+
+  /**
+   * Pins the revisions of a deferred read, if the outcome has one. The engine has no later command
+   * yet, so no compaction can have removed them.
+   */
+  private Outcome pinned(Outcome outcome, MvccEngine in) {
+    DeferredReads reads = outcome.deferred();
+    if (reads == null) {
+      return outcome;
+    }
     PinRegistry.Pin pin =
-        pins.tryPin(
-            engine, reads.lowestRevision(), "deferred reply", loop.nowNs() + DEFERRED_PIN_NS);
+        pins.tryPin(in, reads.lowestRevision(), "deferred reply", loop.nowNs() + DEFERRED_PIN_NS);
     return outcome.pinned(Check.present(pin, "the revision of a deferred read is gone"));
   }
 
@@ -509,6 +601,48 @@ public final class ApplyDriver implements Applier {
     } catch (Throwable e) {
       stopped = true;
       fatal.fatal("apply", e);
+    }
+  }
+
+  /** Answers the caller of a large delete, and ends the preview. */
+  private final class DeleteResults implements BackgroundDelete.Listener {
+    private final @Nullable Reply<Outcome> reply;
+
+    DeleteResults(@Nullable Reply<Outcome> reply) {
+      this.reply = reply;
+    }
+
+    @Override
+    public void deleted(Outcome outcome, MvccEngine real, long tookNs) {
+      meter.applied(Command.BodyCase.DELETE_RANGE, true, tookNs);
+      if (tookNs > slowNs) {
+        LOG.info(
+            "deleting the keys of revision {} took {} ms in the background",
+            outcome.revision(),
+            TimeUnit.NANOSECONDS.toMillis(tookNs));
+      }
+      if (reply != null) {
+        replies.succeed(reply, pinned(outcome, real));
+        replies.flush();
+      }
+    }
+
+    @Override
+    public void caughtUp(Machine real, MvccEngine realEngine) {
+      Check.that(
+          real.appliedIndex() == machine.appliedIndex()
+              && real.revision() == machine.revision()
+              && real.compactRevision() == machine.compactRevision(),
+          "the machine and its preview differ (P25)",
+          real.appliedIndex());
+      deleting = null;
+      machine = real;
+      engine = realEngine;
+      publish();
+      scheduleMaintenance();
+      List<Runnable> steps = List.copyOf(held);
+      held.clear();
+      steps.forEach(ApplyDriver.this::guarded);
     }
   }
 

@@ -235,6 +235,18 @@ public final class Limits {
   /** See {@link #UNCOMMITTED_BYTES}. */
   public static final int UNCOMMITTED_BYTES_HEAP_PART = 16;
 
+  /**
+   * Keys from which a {@code DeleteRange} runs in the background. The apply thread deletes fewer
+   * within about 20 ms.
+   */
+  public static final int LARGE_DELETE_KEYS = 4_096;
+
+  /** Writes that pass such a delete stay on the heap until it ends. Further ones wait for it. */
+  public static final long PREVIEW_BYTES = 256L << 20;
+
+  /** See {@link #PREVIEW_BYTES}. */
+  public static final int PREVIEW_BYTES_HEAP_PART = 16;
+
   private Limits() {}
 
   /**

@@ -2,12 +2,38 @@ package io.mooring.machine;
 
 import io.mooring.api.internalpb.IssueToken;
 import io.mooring.machine.mvcc.ChangeSink;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives every change that commands make, in order, on the apply thread. It only observes: what
  * an implementation does with a change never influences the state.
  */
 public interface Effects extends ChangeSink {
+
+  /** Ignores all changes. */
+  Effects NONE =
+      new Effects() {
+        @Override
+        public boolean wantsPrevious() {
+          return false;
+        }
+
+        @Override
+        public void put(
+            long revision, byte[] key, byte[] payload, byte @Nullable [] previous, boolean known) {}
+
+        @Override
+        public void delete(long revision, byte[] key, byte @Nullable [] previous, boolean known) {}
+
+        @Override
+        public void leaseGranted(long leaseId, long ttlSeconds) {}
+
+        @Override
+        public void leaseRevoked(long leaseId) {}
+
+        @Override
+        public void leaseCheckpointed(long leaseId, long remainingSeconds) {}
+      };
 
   /** A lease was granted. */
   void leaseGranted(long leaseId, long ttlSeconds);

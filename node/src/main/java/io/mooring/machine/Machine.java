@@ -20,6 +20,7 @@ import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
 import io.mooring.error.EtcdError;
@@ -35,7 +36,9 @@ import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.machine.mvcc.DeferredReads;
+import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyWriter;
+import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.machine.mvcc.Transaction;
 import io.mooring.machine.mvcc.TxnShape;
@@ -95,6 +98,25 @@ public final class Machine {
           new AuthStore(AuthTable.restore(snapshot), hash),
           hash);
     }
+  }
+
+  /**
+   * Returns a second machine that goes on from this one's small tables as if it had applied a
+   * {@link #largeDelete}. It has no state hash. This machine does not change.
+   *
+   * @param deleted the engine of the new machine, right after the delete
+   */
+  public Machine preview(RangeTombstoneEngine deleted) {
+    EngineState state = deleted.state();
+    Check.that(state.appliedIndex() == appliedIndex + 1, "entry applied out of step (R26)");
+    Check.that(state.revision() == revision + 1, "engine and machine differ (M11)");
+    StateHash unknown = StateHash.unknown();
+    return new Machine(
+        state,
+        new LeaseStore(leases.table(), unknown),
+        new MembershipStore(cluster.alarms(), cluster.members(), unknown),
+        new AuthStore(auth.table(), unknown),
+        unknown);
   }
 
   /** Returns the log index of the last entry applied. */
@@ -193,15 +215,7 @@ public final class Machine {
       Command command,
       Effects effects,
       ResponseBudget budget) {
-    WireError refusal = refusedByAlarm(command);
-    if (refusal == null && auth.table().enabled() && !command.getByMember()) {
-      refusal =
-          Authorizer.check(
-              auth.table(),
-              Caller.of(command),
-              Access.of(command),
-              leaseId -> LeaseRows.attachedKeys(batch, leaseId));
-    }
+    WireError refusal = refusal(batch, command);
     if (refusal != null) {
       return Outcome.refused(revision, refusal);
     }
@@ -232,6 +246,41 @@ public final class Machine {
       case BODY_NOT_SET ->
           throw new IllegalStateException("entry " + index + " holds an unknown command");
     };
+  }
+
+  /**
+   * Finds out whether the next command is a {@code DeleteRange} that is going to delete many keys.
+   * It changes nothing, and walks at most {@code minKeys} keys.
+   *
+   * @param minKeys 1 or more
+   * @return the range if the command will not be refused and finds that many keys; otherwise null
+   */
+  public @Nullable KeyRange largeDelete(WriteBatch batch, Command command, int minKeys) {
+    DeleteRangeRequest request = command.getDeleteRange();
+    if (request.getRangeEnd().isEmpty() || refusal(batch, command) != null) {
+      return null;
+    }
+    KeyRange keys = KeyRange.of(request.getKey(), request.getRangeEnd());
+    try (VersionCursor cursor = batch.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
+      int found = 0;
+      while (found < minKeys && cursor.next()) {
+        found++;
+      }
+      return found == minKeys ? keys : null;
+    }
+  }
+
+  /** Returns why an alarm or the permissions of its caller forbid a command, or null. */
+  private @Nullable WireError refusal(WriteBatch batch, Command command) {
+    WireError refusal = refusedByAlarm(command);
+    if (refusal != null || !auth.table().enabled() || command.getByMember()) {
+      return refusal;
+    }
+    return Authorizer.check(
+        auth.table(),
+        Caller.of(command),
+        Access.of(command),
+        leaseId -> LeaseRows.attachedKeys(batch, leaseId));
   }
 
   /**

@@ -12,4 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param entries immutable, not empty
  * @param replies one for each entry: the caller on this member that waits for its outcome, or null
  */
-public record Committed(List<Entry> entries, List<@Nullable Reply<Outcome>> replies) {}
+public record Committed(List<Entry> entries, List<@Nullable Reply<Outcome>> replies) {
+
+  /** Returns the entries from a position on. */
+  public Committed from(int position) {
+    int size = entries.size();
+    return new Committed(entries.subList(position, size), replies.subList(position, size));
+  }
+}

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
  *   log           writes and syncs the log
  *   log-files     prepares and deletes segments of the log
  *   apply         runs the state machine and commits to the engine
+ *   delete        deletes large ranges, while the apply thread goes on
  *   prefetch      read keys ahead of the apply thread, only while the store is cold
  *   transfer      reads snapshots for other members, and loads theirs
  * </pre>
@@ -46,6 +47,7 @@ final class Loops {
   private final ThreadLoop log;
   private final ThreadLoop files;
   private final ThreadLoop apply;
+  private final ThreadLoop delete;
   private final ThreadLoop transfer;
   private final ThreadPoolExecutor prefetch = prefetchThreads();
 
@@ -63,6 +65,7 @@ final class Loops {
     this.log = new ThreadLoop("log", fatal);
     this.files = new ThreadLoop("log-files", fatal);
     this.apply = new ThreadLoop("apply", fatal);
+    this.delete = new ThreadLoop("delete", fatal);
     this.transfer = new ThreadLoop("transfer", fatal);
   }
 
@@ -162,6 +165,10 @@ final class Loops {
     return apply;
   }
 
+  ThreadLoop delete() {
+    return delete;
+  }
+
   Executor prefetch() {
     return prefetch;
   }
@@ -174,6 +181,7 @@ final class Loops {
   void close() {
     prefetch.shutdown();
     transfer.close();
+    delete.close();
     apply.close();
     log.close();
     files.close();

@@ -3,6 +3,7 @@ package io.mooring.server;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.DiskSpace;
 import io.mooring.base.Check;
+import io.mooring.base.Limits;
 import io.mooring.error.EtcdException;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
@@ -89,6 +90,10 @@ final class MemberCore {
     raft = new RaftVerticle(fatal, this::build);
     apply = new ApplyDriver(loops.apply(), storage.engine(), storage.pins(), raft, fatal);
     apply.prefetchOn(loops.prefetch());
+    apply.deleteOn(
+        loops.delete(),
+        Limits.LARGE_DELETE_KEYS,
+        Limits.smaller(Limits.PREVIEW_BYTES, Limits.PREVIEW_BYTES_HEAP_PART));
     apply.warnAbove(config.logs().slow().applyNs());
     disk =
         new DiskSpace(

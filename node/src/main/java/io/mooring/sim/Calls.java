@@ -58,6 +58,11 @@ public final class Calls {
     return DeleteRangeRequest.newBuilder().setKey(bytes(register)).setPrevKv(true).build();
   }
 
+  /** Creates the same delete as one of a range, which holds no other register. */
+  public static DeleteRangeRequest deleteAsRange(String register) {
+    return delete(register).toBuilder().setRangeEnd(KeySpace.endOf(register)).build();
+  }
+
   /**
    * Creates a put that takes effect only if the register has the expected mod revision. Otherwise
    * it returns the current value.

@@ -3,6 +3,9 @@ package io.mooring.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -14,77 +17,67 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.testing.Covers;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Deletes very many keys in one request, which is one revision and therefore one batch. Other
- * writes wait for it, but must finish within their own time-out. {@code -Dit.deleteKeys=1000000}
- * runs the full count.
+ * Deletes very many keys in one request, on real threads and engines, and then compacts them.
+ * Another client goes on writing. {@code mooring bench purge} measures how long it waits.
  */
 @Tag("long")
 class DeleteManyIT {
 
-  private static final Logger LOG = LoggerFactory.getLogger(DeleteManyIT.class);
-  private static final int KEYS = Integer.getInteger("it.deleteKeys", 100_000);
+  private static final int KEYS = 100_000;
   private static final int OPS = 100;
+  private static final ByteString FROM = ByteString.copyFromUtf8("k");
+  private static final ByteString TO = ByteString.copyFromUtf8("l");
 
   @TempDir Path directory;
 
   @ParameterizedTest
   @MethodSource("io.mooring.it.TestNode#engines")
-  @Covers("O10")
-  void otherWritesSucceedDuringAHugeDelete(String engine) throws Exception {
+  @Covers({"O10", "O11"})
+  void otherWritesGoOnDuringAHugeDeleteAndItsCompaction(String engine) {
     try (TestNode node = TestNode.start(directory.resolve(engine), engine);
-        RawClient client = new RawClient(node.clientPort());
+        RawClient client = new RawClient(node.clientPort(), 60_000);
         RawClient other = new RawClient(node.clientPort())) {
       for (int i = 0; i < KEYS; i += OPS) {
-        assertThat(
-                client.call("etcdserverpb.KV/Txn", puts(i), TxnResponse.getDefaultInstance()).ok())
-            .isTrue();
+        call(client, "Txn", puts(i), TxnResponse.getDefaultInstance());
       }
-      AtomicBoolean done = new AtomicBoolean();
-      AtomicLong slowestNs = new AtomicLong();
-      Thread writer = new Thread(() -> write(other, done, slowestNs), "writer");
-      writer.start();
-      long beganNs = System.nanoTime();
-      DeleteRangeRequest all =
-          DeleteRangeRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8("k"))
-              .setRangeEnd(ByteString.copyFromUtf8("l"))
-              .build();
-      RawClient.Reply<DeleteRangeResponse> reply =
-          client.call("etcdserverpb.KV/DeleteRange", all, DeleteRangeResponse.getDefaultInstance());
-      long tookNs = System.nanoTime() - beganNs;
-      done.set(true);
-      writer.join();
-      LOG.info(
-          "{}: {} keys deleted in {} ms, slowest other write {} ms",
-          engine,
-          KEYS,
-          tookNs / 1_000_000,
-          slowestNs.get() / 1_000_000);
-      assertThat(reply.value().getDeleted()).isEqualTo(KEYS);
-      assertThat(slowestNs.get()).as("another write failed").isNotNegative();
-      RangeRequest count =
-          RangeRequest.newBuilder()
-              .setKey(all.getKey())
-              .setRangeEnd(all.getRangeEnd())
-              .setCountOnly(true)
-              .build();
-      assertThat(
-              client
-                  .call("etcdserverpb.KV/Range", count, RangeResponse.getDefaultInstance())
-                  .value()
-                  .getCount())
-          .isZero();
+      DeleteRangeRequest all = DeleteRangeRequest.newBuilder().setKey(FROM).setRangeEnd(TO).build();
+      CompletableFuture<DeleteRangeResponse> delete =
+          CompletableFuture.supplyAsync(
+              () -> call(client, "DeleteRange", all, DeleteRangeResponse.getDefaultInstance()));
+      long revision = writeUntil(other, delete);
+      assertThat(delete.join().getDeleted()).isEqualTo(KEYS);
+      assertThat(revision - delete.join().getHeader().getRevision())
+          .as("writes that came after the delete and were answered before it")
+          .isGreaterThan(1);
+      assertThat(count(client)).isZero();
+
+      CompactionRequest physical =
+          CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+      CompletableFuture<CompactionResponse> compaction =
+          CompletableFuture.supplyAsync(
+              () -> call(client, "Compact", physical, CompactionResponse.getDefaultInstance()));
+      assertThat(writeUntil(other, compaction) - revision).isGreaterThan(2);
+      assertThat(compaction).isCompleted();
+      assertThat(count(client)).isZero();
     }
+  }
+
+  private static <R extends Message> R call(
+      RawClient client, String method, Message request, R reply) {
+    return client.call("etcdserverpb.KV/" + method, request, reply).value();
+  }
+
+  private static long count(RawClient client) {
+    RangeRequest count =
+        RangeRequest.newBuilder().setKey(FROM).setRangeEnd(TO).setCountOnly(true).build();
+    return call(client, "Range", count, RangeResponse.getDefaultInstance()).getCount();
   }
 
   private static TxnRequest puts(int from) {
@@ -100,18 +93,14 @@ class DeleteManyIT {
     return txn.build();
   }
 
-  /** Puts keys one after another. Records the slowest put, or a negative number if a put fails. */
-  private static void write(RawClient client, AtomicBoolean done, AtomicLong slowestNs) {
+  /** Puts a key again and again until a call has ended; returns the last revision. */
+  private static long writeUntil(RawClient client, CompletableFuture<?> call) {
     PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("other")).build();
-    long slowest = 0;
-    while (!done.get()) {
-      long beganNs = System.nanoTime();
-      if (!client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).ok()) {
-        slowestNs.set(-1);
-        return;
-      }
-      slowest = Math.max(slowest, System.nanoTime() - beganNs);
-    }
-    slowestNs.set(slowest);
+    long revision;
+    do {
+      revision =
+          call(client, "Put", put, PutResponse.getDefaultInstance()).getHeader().getRevision();
+    } while (!call.isDone());
+    return revision;
   }
 }

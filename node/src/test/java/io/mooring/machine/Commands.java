@@ -8,6 +8,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.sim.KeySpace;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -33,6 +34,15 @@ public final class Commands {
   public static Command delete(String key) {
     return Command.newBuilder()
         .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)))
+        .build();
+  }
+
+  public static Command deletePrefix(String prefix) {
+    return Command.newBuilder()
+        .setDeleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(KeySpace.bytes(prefix))
+                .setRangeEnd(KeySpace.endOf(prefix)))
         .build();
   }
 

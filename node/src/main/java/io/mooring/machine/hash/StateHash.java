@@ -78,15 +78,26 @@ public final class StateHash {
 
   private final Digest digest = new Digest();
   private final Deque<Checkpoint> checkpoints = new ArrayDeque<>();
+  private final boolean known;
   private long writes;
   private long live;
   private long rows;
 
-  private StateHash() {}
+  private StateHash(boolean known) {
+    this.known = known;
+  }
+
+  /**
+   * Returns a hash for a machine that has skipped some changes. It takes no checkpoints and stores
+   * nothing, so its meaningless value reaches neither an engine nor another member.
+   */
+  public static StateHash unknown() {
+    return new StateHash(false);
+  }
 
   /** Restores the hash of an engine's newest commit. */
   public static StateHash restore(VersionReader reader) {
-    StateHash hash = new StateHash();
+    StateHash hash = new StateHash(true);
     byte[] row = reader.tableGet(Table.META, ROW);
     if (row == null) {
       Check.that(reader.state().appliedIndex() == 0, "a used engine without a state hash (M15)");
@@ -226,7 +237,7 @@ public final class StateHash {
 
   /** Called after each applied entry; takes a checkpoint if one is due. */
   public void applied(long index, long revision, long compactRevision) {
-    if (index % CHECKPOINT_ENTRIES == 0) {
+    if (known && index % CHECKPOINT_ENTRIES == 0) {
       checkpoints.addLast(new Checkpoint(index, value(revision, compactRevision)));
       if (checkpoints.size() > REMEMBERED_CHECKPOINTS) {
         checkpoints.removeFirst();
@@ -252,6 +263,9 @@ public final class StateHash {
 
   /** Writes the hash into a batch; must be the last write before the commit. */
   public void store(WriteBatch batch) {
+    if (!known) {
+      return;
+    }
     ByteBuffer fields = ByteBuffer.allocate(HEAD_BYTES + checkpoints.size() * 2 * Long.BYTES);
     fields.put((byte) CONSTRUCTION).putLong(writes).putLong(live).putLong(rows);
     for (Checkpoint checkpoint : checkpoints) {

@@ -57,6 +57,11 @@ public final class LeaseRows {
         .array();
   }
 
+  /** Returns the user key in the key of an {@link #attachment}. */
+  public static byte[] attachedKey(byte[] attachment) {
+    return Arrays.copyOfRange(attachment, Long.BYTES, attachment.length);
+  }
+
   /** Returns the empty value of a row that attaches a user key. */
   public static byte[] nothing() {
     return NOTHING;
@@ -67,8 +72,7 @@ public final class LeaseRows {
     List<byte[]> keys = new ArrayList<>();
     try (TableCursor rows = reader.tableScan(Table.LEASE_KEY, key(leaseId), end(leaseId))) {
       while (rows.next()) {
-        byte[] row = rows.key();
-        keys.add(Arrays.copyOfRange(row, Long.BYTES, row.length));
+        keys.add(attachedKey(rows.key()));
       }
     }
     return keys;

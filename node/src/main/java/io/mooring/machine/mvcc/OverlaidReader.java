@@ -9,7 +9,6 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.base.Check;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -19,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one revision with some later changes laid over it. This is the state that an operation in
- * the middle of a transaction sees. Confined to the reading thread; it does not close the reader
- * reader.
+ * the middle of a transaction sees. Confined to the reading thread; it does not close the reader.
  */
 final class OverlaidReader implements VersionReader {
 
@@ -124,7 +122,7 @@ final class OverlaidReader implements VersionReader {
   }
 
   /** A cursor over the puts and the stored versions that are not hidden, in key order. */
-  private final class Merge implements VersionCursor {
+  private final class Merge extends MixedCursor {
     private final VersionCursor stored;
     private final Iterator<Version> changed;
     private byte @Nullable [] storedKey;
@@ -149,7 +147,7 @@ final class OverlaidReader implements VersionReader {
       byte[] key = storedKey;
       Version first = put;
       atPut = first != null && (key == null || Arrays.compareUnsigned(first.key(), key) < 0);
-      return atPut || key != null;
+      return atPut ? show(Check.present(first, "no put")) : key != null && show(stored);
     }
 
     private void nextStored() {
@@ -158,48 +156,6 @@ final class OverlaidReader implements VersionReader {
         byte[] key = RangeScan.bytes(stored.key());
         storedKey = covers(key) ? null : key;
       }
-    }
-
-    @Override
-    public ByteBuffer key() {
-      return atPut ? ByteBuffer.wrap(put().key()).asReadOnlyBuffer() : stored.key();
-    }
-
-    @Override
-    public long createRevision() {
-      return atPut ? put().createRevision() : stored.createRevision();
-    }
-
-    @Override
-    public long modRevision() {
-      return atPut ? put().modRevision() : stored.modRevision();
-    }
-
-    @Override
-    public int modSub() {
-      return atPut ? put().modSub() : stored.modSub();
-    }
-
-    @Override
-    public long version() {
-      return atPut ? put().version() : stored.version();
-    }
-
-    @Override
-    public long leaseId() {
-      return atPut ? put().leaseId() : stored.leaseId();
-    }
-
-    @Override
-    public ByteBuffer payload() {
-      return atPut
-          ? ByteBuffer.wrap(Check.present(put().payload(), "a put without a payload"))
-              .asReadOnlyBuffer()
-          : stored.payload();
-    }
-
-    private Version put() {
-      return Check.present(put, "the cursor is not at a version");
     }
 
     @Override

@@ -200,7 +200,8 @@ final class Client {
   private void delete() {
     Call<DeleteRangeResponse> call =
         new Call<>(keys.register(random), Kind.DELETE, Mode.LINEARIZABLE, null, 0);
-    DeleteRangeRequest request = Calls.delete(call.object);
+    DeleteRangeRequest request =
+        random.nextInt(8) == 0 ? Calls.deleteAsRange(call.object) : Calls.delete(call.object);
     call.send(
         (life, context) -> life.kv.deleteRange(context, request),
         DeleteRangeResponse.parser(),

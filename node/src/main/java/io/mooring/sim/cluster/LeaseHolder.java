@@ -3,6 +3,8 @@ package io.mooring.sim.cluster;
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
@@ -18,6 +20,7 @@ import io.mooring.error.WireError;
 import io.mooring.raft.core.EntryId;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.ReplyStream;
+import io.mooring.sim.KeySpace;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,6 +111,20 @@ final class LeaseHolder {
         answer -> {});
   }
 
+  /** Deletes the keys of all leases, so that a lease ends while this delete is under way (L1). */
+  private void deleteAllKeys() {
+    DeleteRangeRequest request =
+        DeleteRangeRequest.newBuilder()
+            .setKey(KeySpace.bytes(PREFIX))
+            .setRangeEnd(KeySpace.endOf(PREFIX))
+            .build();
+    world.courier.call(
+        world.anyMember(),
+        (life, context) -> life.kv.deleteRange(context, request),
+        DeleteRangeResponse.parser(),
+        answer -> {});
+  }
+
   private void hold(Held lease, int times) {
     // Some renewals come at the moment in which the lease expires.
     long ttlNs = TTL_SECONDS * Settings.SECOND;
@@ -125,6 +142,9 @@ final class LeaseHolder {
             }
             hold(lease, times - 1);
           } else if (random.nextInt(3) == 0) {
+            if (random.nextBoolean()) {
+              deleteAllKeys();
+            }
             revoke(lease);
           }
         });

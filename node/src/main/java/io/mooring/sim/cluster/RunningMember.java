@@ -24,6 +24,7 @@ import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Committed;
@@ -93,6 +94,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   private final SimLoop logLoop;
   private final SimLoop filesLoop;
   final SimLoop applyLoop;
+  private final SimLoop deleteLoop;
   private final SimLoop transferLoop;
   private final SimLoop backgroundLoop;
   private final SimLoop readerLoop;
@@ -125,6 +127,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     logLoop = loop("log");
     filesLoop = loop("files");
     applyLoop = loop("apply");
+    deleteLoop = loop("delete");
     transferLoop = loop("transfer");
     backgroundLoop = loop("background");
     readerLoop = loop("reader");
@@ -142,6 +145,9 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     usualDisk();
     MvccEngine engine = openStores();
     apply = new ApplyDriver(applyLoop, engine, pins, this, this::fatal);
+    // Every range is large, and about twenty writes can pass its delete.
+    apply.deleteOn(deleteLoop, 1, 10_000);
+    deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     world.truth.published(member.id, apply.view());
     world.truth.content(member.id, apply.view());
     world.witness.opened(this);
@@ -361,6 +367,9 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     world.trace.detail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
     world.truth.published(member.id, view);
+    if (view.engine() instanceof RangeTombstoneEngine) {
+      world.count("preview");
+    }
     raft.applied(view);
   }
 

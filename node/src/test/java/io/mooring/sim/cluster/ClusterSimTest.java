@@ -46,6 +46,7 @@ class ClusterSimTest {
           "flipped bit found",
           "installed",
           "compaction",
+          "preview",
           "lost",
           "doubled",
           "power loss",

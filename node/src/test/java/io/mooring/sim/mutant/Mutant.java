@@ -233,6 +233,12 @@ enum Mutant {
           new EngineState(was.appliedIndex(), was.appliedTerm(), newest,
               was.compactRevision(), was.keyCount(), was.logicalBytes()),
       """),
+  LEASE_ROWS_OUTLIVE_A_RANGE(
+      "a key stays attached to its lease while its range is deleted in the background",
+      "L1",
+      "machine.mvcc.RangeTombstoneReader",
+      "return table == Table.LEASE_KEY && ",
+      "return table == null && "),
   TOMBSTONE_COMPACTED(
       "compaction removes a delete at exactly the compacted revision",
       "M5|P11",

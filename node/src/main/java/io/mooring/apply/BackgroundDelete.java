@@ -1,0 +1,179 @@
+package io.mooring.apply;
+
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.WriteBatch;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.CommandCodec;
+import io.mooring.machine.Effects;
+import io.mooring.machine.Machine;
+import io.mooring.machine.Outcome;
+import io.mooring.machine.mvcc.RangeTombstoneEngine;
+import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.raft.CommandEntry;
+import io.mooring.raft.core.Entry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/**
+ * Deletes a large range on another thread, so that later entries need not wait for it. A million
+ * keys are one revision and one engine commit, which take seconds.
+ *
+ * <p>For that time there are two machines. The apply thread goes on with a <em>preview</em>: a copy
+ * of the machine over a {@link RangeTombstoneEngine}, which shows the range as deleted at once. The
+ * real machine and its engine move to the background thread. There the machine applies the delete,
+ * and then each entry that the preview has applied meanwhile, until it has caught up.
+ *
+ * <pre>
+ *   apply thread   machine ─┬─ preview: delete, 9, 10, 11, 12, 13 ──────────────┬─ machine: 14 …
+ *   background              └─ machine: delete ............... 9, 10, 11 │ 12, 13 ┘
+ * </pre>
+ *
+ * <p>Machines are deterministic, so clients cannot tell which one has answered, and members need
+ * not agree on which deletes are large. Only the real machine stores anything or keeps the state
+ * hash. Confined to the apply thread, except for the rounds.
+ */
+final class BackgroundDelete {
+
+  /** The apply thread waits for a round of at most this many entries, which is then the last. */
+  private static final int LAST_ROUND_ENTRIES = 256;
+
+  /** Entries in one commit of the background thread. */
+  private static final int COMMIT_ENTRIES = 256;
+
+  /** Estimated heap size of an entry without its data. */
+  private static final int ENTRY_BYTES = 100;
+
+  /**
+   * Where and from which size ranges are deleted in the background.
+   *
+   * @param loop a loop whose tasks may block
+   * @param minKeys 1 or more
+   * @param maxPreviewBytes heap for the entries after the delete; further ones wait
+   */
+  record Config(Loop loop, int minKeys, long maxPreviewBytes) {}
+
+  /** Receives the results, on the apply thread. */
+  interface Listener {
+
+    /** The engine has committed the delete, and no later entry yet. */
+    void deleted(Outcome outcome, MvccEngine engine, long tookNs);
+
+    /** The machine has applied the same as the preview. Both belong to the apply thread again. */
+    void caughtUp(Machine machine, MvccEngine engine);
+  }
+
+  private final Config config;
+  private final Executor applyThread;
+  private final FatalHandler fatal;
+  private final RangeTombstoneEngine preview;
+  private final Listener listener;
+
+  // Both belong to the background thread, until the listener gets them back.
+  private final Machine machine;
+  private final MvccEngine engine;
+
+  /** Entries that the preview has applied, and that the background thread has not got yet. */
+  private List<Entry> behind = new ArrayList<>();
+
+  private long entryBytes;
+  private boolean lastRound;
+
+  /**
+   * Takes over a machine that has not applied the delete yet.
+   *
+   * @param applyThread runs tasks between two batches of the preview
+   * @param preview over the machine's engine, which has no open batch
+   */
+  BackgroundDelete(
+      Config config,
+      Executor applyThread,
+      FatalHandler fatal,
+      Machine machine,
+      RangeTombstoneEngine preview,
+      Listener listener) {
+    this.config = config;
+    this.applyThread = applyThread;
+    this.fatal = fatal;
+    this.machine = machine;
+    this.engine = preview.base();
+    this.preview = preview;
+    this.listener = listener;
+  }
+
+  /** Starts to apply the entry with the delete. */
+  void start(Entry entry, Command delete, ResponseBudget budget) {
+    round(
+        () -> {
+          long beganNs = config.loop().nowNs();
+          WriteBatch batch = engine.begin();
+          Outcome outcome =
+              machine.apply(batch, entry.index(), entry.term(), delete, Effects.NONE, budget);
+          machine.commit(batch);
+          long tookNs = config.loop().nowNs() - beganNs;
+          applyThread.execute(() -> listener.deleted(outcome, engine, tookNs));
+          // The next commit waits until the engine has written the large one. An empty commit does
+          // so now, while no entry waits for this thread.
+          machine.commit(engine.begin());
+        });
+  }
+
+  /** Returns whether the preview may apply another entry; if not, the entry waits for the end. */
+  boolean acceptsEntries() {
+    return !lastRound && entryBytes + preview.heapBytes() < config.maxPreviewBytes();
+  }
+
+  /** Adds an entry that the preview has applied. */
+  void add(Entry entry) {
+    behind.add(entry);
+    entryBytes += ENTRY_BYTES + entry.data().length;
+  }
+
+  /** Runs work on the background thread, and then the next round. */
+  private void round(Runnable work) {
+    config
+        .loop()
+        .execute(
+            () -> {
+              try {
+                work.run();
+              } catch (Throwable e) {
+                fatal.fatal("apply", e);
+                return;
+              }
+              applyThread.execute(this::nextRound);
+            });
+  }
+
+  /** Rounds get shorter, since the background thread needs to send neither replies nor events. */
+  private void nextRound() {
+    List<Entry> entries = behind;
+    if (entries.isEmpty()) {
+      listener.caughtUp(machine, engine);
+      return;
+    }
+    behind = new ArrayList<>();
+    lastRound = entries.size() <= LAST_ROUND_ENTRIES;
+    round(() -> applyAgain(entries));
+  }
+
+  /** Background thread. The preview has reported outcomes and effects already. */
+  private void applyAgain(List<Entry> entries) {
+    for (int from = 0; from < entries.size(); from += COMMIT_ENTRIES) {
+      WriteBatch batch = engine.begin();
+      for (Entry entry : entries.subList(from, Math.min(entries.size(), from + COMMIT_ENTRIES))) {
+        byte[] data = CommandEntry.command(entry);
+        if (data == null) {
+          machine.skip(entry.index(), entry.term());
+        } else {
+          Command command = CommandCodec.decode(data);
+          machine.apply(
+              batch, entry.index(), entry.term(), command, Effects.NONE, ResponseBudget.unwanted());
+        }
+      }
+      machine.commit(batch);
+    }
+  }
+}

@@ -1,0 +1,204 @@
+package io.mooring.apply;
+
+import static io.mooring.machine.Commands.deletePrefix;
+import static io.mooring.machine.Commands.put;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.internalpb.CheckState;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.testing.Covers;
+import io.mooring.error.EtcdError;
+import io.mooring.machine.Commands;
+import io.mooring.machine.Outcome;
+import io.mooring.machine.hash.StateHash;
+import io.mooring.sim.SimScheduler.SimLoop;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What passes the delete of a large range, and what waits for it. The background thread hangs. */
+@Covers("O10")
+class BackgroundDeleteTest {
+
+  private static final int KEYS = 10;
+  private static final int PREVIEW_BYTES = 1 << 20;
+
+  /** The revision after two ranges of {@link #KEYS} have been filled. */
+  private static final long FILLED = 1 + 2 * KEYS;
+
+  @TempDir Path directory;
+  private ApplyFixture fixture;
+  private SimLoop background;
+
+  @BeforeEach
+  void fill() {
+    fixture = new ApplyFixture(directory);
+    background = fixture.scheduler.loop("delete");
+    fixture.driver.deleteOn(background, KEYS, PREVIEW_BYTES);
+    for (int i = 0; i < KEYS; i++) {
+      fixture.add(put("a/" + i, "v"));
+      fixture.add(put("b/" + i, "v"));
+    }
+    fixture.run();
+    background.pause(Long.MAX_VALUE / 2);
+  }
+
+  @AfterEach
+  void close() {
+    fixture.engine.close();
+  }
+
+  private void finish() {
+    background.resume();
+    fixture.scheduler.runReady();
+  }
+
+  private long keysInView() {
+    try (Snapshot snapshot = fixture.driver.view().engine().snapshot()) {
+      return snapshot.count(new byte[1], null, Long.MAX_VALUE);
+    }
+  }
+
+  private static long deleted(Future<Outcome> delete) {
+    return delete.result().response() instanceof DeleteRangeResponse reply
+        ? reply.getDeleted()
+        : -1;
+  }
+
+  @Test
+  void laterWritesAreAnsweredFirstAndSeeTheDelete() {
+    Future<Outcome> delete = fixture.add(deletePrefix("a/"));
+    Future<Outcome> again = fixture.add(deletePrefix("a/"));
+    Future<Outcome> put = fixture.add(put("a/3", "new"));
+    fixture.run();
+
+    assertThat(delete.isComplete()).isFalse();
+    assertThat(deleted(again)).isZero();
+    assertThat(put.result().revision()).isEqualTo(FILLED + 2);
+    assertThat(keysInView()).isEqualTo(KEYS + 1);
+    assertThat(fixture.engine.state().revision()).isEqualTo(FILLED);
+
+    finish();
+
+    assertThat(deleted(delete)).isEqualTo(KEYS);
+    assertThat(delete.result().revision()).isEqualTo(FILLED + 1);
+    assertThat(fixture.driver.view().engine()).isSameAs(fixture.engine);
+    assertThat(fixture.engine.state().revision()).isEqualTo(FILLED + 2);
+    assertThat(keysInView()).isEqualTo(KEYS + 1);
+  }
+
+  @Test
+  void aSmallerRangeIsDeletedAtOnce() {
+    fixture.add(Commands.delete("a/0"));
+    Future<Outcome> delete = fixture.add(deletePrefix("a/"));
+    fixture.run();
+    assertThat(deleted(delete)).isEqualTo(KEYS - 1);
+  }
+
+  @Test
+  void aRefusedDeleteHidesNothing() {
+    AlarmRequest.Builder alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.CORRUPT)
+            .setMemberID(1);
+    fixture.add(Command.newBuilder().setAlarm(alarm).build());
+    Future<Outcome> delete = fixture.add(deletePrefix("a/"));
+    fixture.run();
+    assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
+    assertThat(keysInView()).isEqualTo(2 * KEYS);
+  }
+
+  @Test
+  void aSecondLargeDeleteWaitsWithAllThatFollowsIt() {
+    fixture.add(deletePrefix("a/"));
+    Future<Outcome> second = fixture.add(deletePrefix("b/"));
+    fixture.run();
+    Future<Outcome> put = fixture.add(put("b/1", "new"));
+    fixture.run();
+    assertThat(put.isComplete()).isFalse();
+
+    finish();
+
+    assertThat(deleted(second)).isEqualTo(KEYS);
+    assertThat(put.result().revision()).isEqualTo(FILLED + 3);
+    assertThat(keysInView()).isEqualTo(1);
+  }
+
+  @Test
+  @Covers("R28")
+  void writesWaitWhenThePreviewIsFull() {
+    fixture.add(deletePrefix("a/"));
+    Future<Outcome> large = fixture.add(put("c", new byte[PREVIEW_BYTES], 0));
+    Future<Outcome> next = fixture.add(put("d", "v"));
+    fixture.run();
+    assertThat(large.isComplete()).isTrue();
+    assertThat(next.isComplete()).isFalse();
+
+    finish();
+
+    assertThat(next.result().revision()).isEqualTo(FILLED + 3);
+  }
+
+  @Test
+  void aSnapshotAndAStopWaitForTheRealEngine() {
+    fixture.add(deletePrefix("a/"));
+    fixture.add(put("c", "v"));
+    fixture.run();
+    Future<ViewSnapshot> frozen = fixture.driver.freeze(fixture.client);
+    Future<Long> stopped = fixture.driver.stop(fixture.client);
+    fixture.scheduler.runReady();
+    assertThat(frozen.isComplete() || stopped.isComplete()).isFalse();
+
+    finish();
+
+    assertThat(frozen.result().view().engine()).isSameAs(fixture.engine);
+    assertThat(stopped.result()).isEqualTo(2 * KEYS + 2);
+    frozen.result().close();
+  }
+
+  @Test
+  void aPhysicalCompactionIsAnsweredWhenTheRealEngineHasDoneIt() {
+    fixture.add(deletePrefix("a/"));
+    fixture.add(put("c", "v"));
+    Future<Outcome> compaction = fixture.add(Commands.compact(FILLED + 2));
+    fixture.run();
+    fixture.scheduler.advance(1_000_000_000);
+    assertThat(compaction.isComplete()).isFalse();
+
+    finish();
+    fixture.scheduler.advance(1_000_000_000);
+
+    assertThat(compaction.result().refusal()).isNull();
+    assertThat(fixture.engine.reclaimedRevision()).isEqualTo(FILLED + 2);
+  }
+
+  /** The preview has no hash, so the comparison with the leader's is left to the real machine. */
+  @Test
+  @Covers("P24")
+  void aDivergenceIsFoundInTheBackground() {
+    fixture.add(deletePrefix("a/"));
+    for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES; i++) {
+      fixture.add(put("c", "v"));
+    }
+    CheckState.Builder other =
+        CheckState.newBuilder()
+            .setIndex(StateHash.CHECKPOINT_ENTRIES)
+            .setConstruction(StateHash.CONSTRUCTION);
+    fixture.add(Command.newBuilder().setCheckState(other).build());
+    fixture.run();
+    assertThat(fixture.driver.view().hashCheckpoint()).isEqualTo(StateHash.Checkpoint.NONE);
+    assertThat(fixture.fatals).isEmpty();
+
+    finish();
+
+    assertThat(fixture.fatals).singleElement().asString().contains("state diverged");
+  }
+}
