@@ -127,6 +127,10 @@ public final class BenchCommand {
             case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
             case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
             case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
+            case "purge" ->
+                options.warmUpSeconds()
+                    + options.rounds()
+                        * (3 * options.seconds() + 2 * loaded / LOADED_KEYS_PER_SECOND);
             default -> options.warmUpSeconds() + 2.0 * options.rounds() * options.seconds();
           };
     }

@@ -35,6 +35,7 @@ final class BenchHelp {
       registry            a day of a service registry: instances with leases, watchers, a release,
                           and with --members 3 a killed leader; counts missed events
       catch-up            puts beside a watcher that is far behind, and without it
+      purge               puts beside a delete of all keys, and beside their compaction
       cold                puts in the first ten seconds of new processes
       failover            kill -9 of the leader to the first answered put, and the speed after it
       restart             kill -9 to the first answered put

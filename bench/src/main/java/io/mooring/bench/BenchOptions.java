@@ -25,6 +25,9 @@ final class BenchOptions {
   /** Watchers of the load {@code registry}, unless others are asked for. */
   static final int REGISTRY_WATCHERS = 200;
 
+  /** Loads that kill servers or compact their whole history. */
+  private static final Set<String> DESTRUCTIVE = Set.of("cold", "failover", "purge");
+
   private static final Set<String> NAMES =
       Set.of(
           "engines",
@@ -159,10 +162,10 @@ final class BenchOptions {
       throw new IllegalArgumentException(
           "--members starts servers; --endpoints names running ones");
     }
-    if (has("endpoints")
-        && (has("leases") || workloads.contains("cold") || workloads.contains("failover"))) {
+    if (has("endpoints") && (has("leases") || workloads.stream().anyMatch(DESTRUCTIVE::contains))) {
       throw new IllegalArgumentException(
-          "cold, failover and --leases need servers that the benchmark starts, not --endpoints");
+          "cold, failover, purge and --leases need servers that the benchmark starts, not"
+              + " --endpoints");
     }
     if (workloads.contains("failover") && members() < 3) {
       throw new IllegalArgumentException("failover needs a cluster: --members 3");

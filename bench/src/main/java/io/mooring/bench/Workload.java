@@ -31,6 +31,7 @@ interface Workload {
       case "cold" -> new ColdBench(options, progress);
       case "failover" -> new FailoverBench(options, progress);
       case "catch-up" -> new CatchUpBench(options, connector, progress);
+      case "purge" -> new PurgeBench(options, connector, progress);
       case "size" -> new SizeBench(options, progress);
       case "watch" -> new WatchBench(options, connector, disk, progress);
       case "registry" -> new RegistryBench(options, connector, progress);

@@ -71,6 +71,7 @@ class BenchIT {
             "cold",
             "failover",
             "catch-up",
+            "purge",
             "get",
             "--members=3",
             "--keys=100",
@@ -79,13 +80,15 @@ class BenchIT {
             "--rounds=1",
             "--seconds=1",
             "--warm-up=1")) {
-      for (String step : List.of("cold start 1 of 1", "failover 1 of 1", "catch-up 1 of 1")) {
+      for (String step :
+          List.of("cold start 1 of 1", "failover 1 of 1", "catch-up 1 of 1", "purge 1 of 1")) {
         bench.awaitOutput(step);
       }
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("First ten seconds +[1-9]")
           .containsPattern("Without writes +[1-9]")
+          .containsPattern("The compaction itself +[1-9]")
           .containsPattern("Events to the watcher +[1-9]")
           .doesNotContain("wrong answer");
     }

@@ -1,5 +1,7 @@
 package io.mooring.bench.load;
 
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -31,6 +33,19 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
     byte[] pool = new byte[POOL_BYTES + valueBytes];
     new SplittableRandom(20).nextBytes(pool);
     return new KeySpace(count, valueBytes, leases, pool);
+  }
+
+  /** Returns the request that deletes all keys of a key space. */
+  public static DeleteRangeRequest deleteAll() {
+    return delete(PREFIX);
+  }
+
+  /** Returns the request that deletes a prefix whose only slash is at its end. */
+  static DeleteRangeRequest delete(String prefix) {
+    return DeleteRangeRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8(prefix))
+        .setRangeEnd(ByteString.copyFromUtf8(prefix.replace('/', '0')))
+        .build();
   }
 
   static void writeKey(ByteBuf out, long number) {

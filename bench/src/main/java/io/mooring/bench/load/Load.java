@@ -1,6 +1,5 @@
 package io.mooring.bench.load;
 
-import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
@@ -106,11 +105,7 @@ public final class Load implements AutoCloseable {
    */
   public static void clean(Connector connector, Endpoint server, int clients) throws IOException {
     for (String prefix : List.of(KeySpace.PREFIX, Writes.Increment.PREFIX, FanOut.PREFIX)) {
-      DeleteRangeRequest all =
-          DeleteRangeRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8(prefix))
-              .setRangeEnd(ByteString.copyFromUtf8(prefix.replace('/', '0')))
-              .build();
+      DeleteRangeRequest all = KeySpace.delete(prefix);
       connector.call(server, "/etcdserverpb.KV/DeleteRange", all, DeleteRangeResponse.parser());
     }
     for (int i = 0; i < clients; i++) {
