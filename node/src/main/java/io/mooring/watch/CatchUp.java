@@ -35,8 +35,11 @@ final class CatchUp {
   /** Delay before a read that failed, or found all readers busy, is tried again. */
   private static final long RETRY_NS = 10_000_000;
 
-  /** A group pauses for at most so many times the duration of its last slice. */
-  private static final int PAUSE_FACTOR = 5;
+  /**
+   * Sets the pause of a group: if writers made one revision for every hundred that a slice has
+   * read, the pause is as long as the slice was.
+   */
+  private static final int PAUSE_FACTOR = 100;
 
   private static final long MAX_PAUSE_NS = 100_000_000;
   private static final long PAUSE_STEP_NS = 1_000_000;
@@ -227,17 +230,17 @@ final class CatchUp {
   }
 
   /**
-   * Leaves the processor to writers before a group reads its next slice; without writes there is no
-   * pause. The pause ends when they have written half as many revisions as the slice had, so the
-   * group still gains on them.
+   * Leaves the processor to writers before a group reads its next slice, the longer the busier they
+   * are; a few writes cause no pause. The pause ends when they have written two thirds as many
+   * revisions as the slice had, so the group still gains on them.
    */
   private void yieldToWriters(Group group, Slice slice) {
     long nowNs = hub.loop().nowNs();
+    long read = slice.to() - slice.from() + 1;
+    double writtenPerRead = (double) (hub.revision() - group.beganRevision) / read;
     long pauseNs =
-        hub.revision() == group.beganRevision
-            ? 0
-            : Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * (nowNs - group.beganNs));
-    pause(group, nowNs + pauseNs, group.beganRevision + (slice.to() - slice.from()) / 2);
+        (long) Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * writtenPerRead * (nowNs - group.beganNs));
+    pause(group, nowNs + pauseNs, group.beganRevision + read * 2 / 3);
   }
 
   private void pause(Group group, long untilNs, long untilRevision) {

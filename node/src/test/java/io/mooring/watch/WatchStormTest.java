@@ -83,9 +83,10 @@ class WatchStormTest {
   @Test
   void aWatcherFarBehindYieldsToWritersAndStillCatchesUp() {
     int aloneMs = catchUpMs(0);
-    assertThat(catchUpMs(5)).isBetween(2 * aloneMs, 7 * aloneMs);
+    assertThat(catchUpMs(1)).isLessThan(2 * aloneMs);
+    assertThat(catchUpMs(10)).isBetween(3 * aloneMs, 8 * aloneMs);
     // These writers would outrun a watcher that always made its longest pause.
-    assertThat(catchUpMs(60)).isBetween(2 * aloneMs, 7 * aloneMs);
+    assertThat(catchUpMs(60)).isBetween(3 * aloneMs, 10 * aloneMs);
   }
 
   /** Returns how long a watcher needs for 30,000 revisions, if a read of 1,000 takes 4 ms. */
