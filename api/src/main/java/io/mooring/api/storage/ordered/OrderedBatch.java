@@ -4,11 +4,13 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * that a change replaces.
  */
 final class OrderedBatch extends StoreReads implements WriteBatch {
+
+  /** A delete of a range reads at most about so many keys before it deletes them. */
+  private static final int WALKED_ROWS = 1_024;
 
   private final OrderedEngine engine;
   private final HeapState base;
@@ -43,8 +48,14 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   private @Nullable Row lastLookup;
 
-  /** The last row found in the {@link NewestCache}, for the same reason. */
+  /** The last row found outside the overlay, for the same reason. */
   private @Nullable Row cachedNewest;
+
+  /**
+   * The first stored rows of the last range, in key order. Without them, a delete of the range
+   * would look up each key in the store again, which costs more than all the rest.
+   */
+  private final ArrayDeque<Row> walked = new ArrayDeque<>();
 
   private final KeyCounts.Editor counts;
   private long keyCount;
@@ -271,9 +282,24 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
       return super.cached(key, true);
     }
     if (cachedNewest == null || !Arrays.equals(cachedNewest.key, key)) {
-      cachedNewest = engine.newest().get(key);
+      Row next = walked.peek();
+      boolean isNext = next != null && Arrays.equals(next.key, key);
+      cachedNewest = isNext ? walked.remove() : engine.newest().get(key);
     }
     return cachedNewest;
+  }
+
+  @Override
+  public VersionCursor range(byte[] from, byte @Nullable [] to, long atRevision) {
+    walked.clear();
+    return super.range(from, to, atRevision);
+  }
+
+  @Override
+  void walked(ByteBuffer key, VersionSlot slot) {
+    if (walked.size() < WALKED_ROWS && !slot.tombstone()) {
+      walked.add(slot.toRow(VersionSlot.bytesOf(key), false, false, codec));
+    }
   }
 
   @Override

@@ -251,6 +251,7 @@ abstract class ReadCursor implements ChangeCursor {
       storedKey = key;
       heapKey = null;
       reads.codec.decode(key, stored.value(), slot);
+      reads.walked(key, slot);
       return true;
     }
 

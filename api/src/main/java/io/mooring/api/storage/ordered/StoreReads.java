@@ -75,6 +75,9 @@ abstract class StoreReads implements VersionReader {
     engine.cache().offer(row, state().revision());
   }
 
+  /** Called when a range has reached the stored newest change of a key. Both are borrowed. */
+  void walked(ByteBuffer key, VersionSlot slot) {}
+
   @Override
   public abstract EngineState state();
 
