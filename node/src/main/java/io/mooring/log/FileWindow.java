@@ -2,6 +2,7 @@ package io.mooring.log;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /** Reads a file through a buffer, which grows only if a single record does not fit. */
 final class FileWindow {
@@ -11,6 +12,7 @@ final class FileWindow {
 
   private static final int NO_DATA = -1;
   private static final int START_BYTES = 256 << 10;
+  private static final byte[] ZEROS = new byte[START_BYTES];
 
   private final String name;
   private final FileStore.File file;
@@ -73,15 +75,14 @@ final class FileWindow {
   }
 
   private int lastNonZero(int from, int to) {
-    int at = to;
-    // Most bytes are zeros, so it compares eight at a time.
-    while (at - Long.BYTES >= from && buffer.getLong(at - Long.BYTES) == 0) {
-      at -= Long.BYTES;
+    if (Arrays.equals(buffer.array(), from, to, ZEROS, 0, to - from)) {
+      return NO_DATA; // the usual case, and fast even before the JVM has compiled anything
     }
-    while (at > from && buffer.get(at - 1) == 0) {
+    int at = to - 1;
+    while (buffer.get(at) == 0) {
       at--;
     }
-    return at == from ? NO_DATA : at - 1;
+    return at;
   }
 
   private void fill(long offset, int bytes) {
