@@ -318,6 +318,14 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return status.status().with(view().appliedIndex());
   }
 
+  /**
+   * The last entry that the core knows to be applied. The {@link #view} may be ahead of it; a
+   * change of the members counts for quorums only once this index has reached it.
+   */
+  public long coreAppliedIndex() {
+    return status.status().appliedIndex();
+  }
+
   // Events from the network and from the apply thread. Any thread.
 
   /**

@@ -50,6 +50,10 @@ final class RaftInvariants {
   private final Map<Round, Long> readNs = new HashMap<>();
 
   private final Map<Member, RaftStatus> before = new HashMap<>();
+
+  /** What the Raft core of each member knew to be applied before the current step. */
+  private final Map<Member, Long> coreApplied = new HashMap<>();
+
   private long recoveries;
 
   /** A numbered request of a member in a term. */
@@ -184,16 +188,17 @@ final class RaftInvariants {
   }
 
   /**
-   * Checks that a majority of the voters supports a leader's decision. The Raft core may have
-   * applied a change of the members in the same step, so the voters before and after that change
-   * both count.
+   * Checks that a majority of the voters supports a leader's decision. The Raft core learns of a
+   * change of the members some time after the machine has applied it, possibly in this step, so the
+   * voters before and after that change both count.
    *
    * @param decision the beginning of the message, with {@code %s} for the leader
    */
   private void quorum(RunningMember life, String decision, Predicate<Long> supports) {
     RaftStatus status = before.getOrDefault(life.member, life.raft.status());
+    long knownIndex = coreApplied.getOrDefault(life.member, life.raft.coreAppliedIndex());
     Collection<List<Long>> possible =
-        world.truth.voters(status.appliedIndex(), life.apply.view().appliedIndex());
+        world.truth.voters(knownIndex, life.apply.view().appliedIndex());
     that(
         possible.stream()
             .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size()),
@@ -248,6 +253,7 @@ final class RaftInvariants {
         commits(life, now);
       }
       before.put(member, now);
+      coreApplied.put(member, life.raft.coreAppliedIndex());
     }
   }
 
@@ -279,6 +285,7 @@ final class RaftInvariants {
   void opened(RunningMember life) {
     Member member = life.member;
     recoveries++;
+    coreApplied.remove(member);
     before.remove(member);
     HardState found = life.log.hardState();
     that(
