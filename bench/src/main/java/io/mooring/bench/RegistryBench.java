@@ -15,11 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
 
 /**
  * A day of a service registry in some seconds: all instances register, change now and then while
  * many watchers look on, a new release changes a fifth of them at once, and in a cluster the leader
- * is killed in the middle.
+ * is killed in the middle. In the end a tenth of the instances dies.
  */
 final class RegistryBench implements Workload {
 
@@ -47,6 +49,12 @@ final class RegistryBench implements Workload {
       new Metric("All instances register", "with a lease and a key each", Unit.MICROSECONDS, false);
   private final Metric renewals =
       new Metric("Renewals", "answered from the release on", Unit.PER_SECOND, true);
+  private final Metric late =
+      new Metric(
+          "Slowest 1 % of expiries",
+          "from the end of the TTL of a dead instance to the first watcher",
+          Unit.MICROSECONDS,
+          false);
   private final Metric cpu =
       new Metric("CPU time", "of all members, for the whole day", Unit.MICROSECONDS, false);
   private final Metric missed = new Metric("Events that a watcher missed", "", Unit.COUNT, false);
@@ -75,13 +83,12 @@ final class RegistryBench implements Workload {
       }
     }
     List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
-    if (!cpu.targets().isEmpty()) {
-      metrics.add(cpu);
-    }
+    Stream.of(late, cpu).filter(metric -> !metric.targets().isEmpty()).forEach(metrics::add);
     return new Section(
         "registry",
         ("%,d instances with leases of %d s, %,d watchers that each see all of them,"
-                + " %d changes a second and a release that changes %,d at once%s.%s")
+                + " %d changes a second and a release that changes %,d at once%s."
+                + " In the end %,d die.%s")
             .formatted(
                 options.instances(),
                 Registry.ttlSeconds(options.instances()),
@@ -89,6 +96,7 @@ final class RegistryBench implements Workload {
                 CHANGES_PER_SECOND,
                 released(),
                 options.members() > 2 ? ". The leader is killed in the middle" : "",
+                dying(),
                 Recipients.ALL.describe(options.clusterSize())),
         metrics,
         List.of(missed, expired),
@@ -99,7 +107,10 @@ final class RegistryBench implements Workload {
 
   /** Returns about how long one day lasts. */
   static int daySeconds(int instances) {
-    return 2 * PART_SECONDS + lastPartSeconds(instances) + instances / INSTANCES_PER_SECOND;
+    return 2 * PART_SECONDS
+        + Registry.ttlSeconds(instances)
+        + lastPartSeconds(instances)
+        + instances / INSTANCES_PER_SECOND;
   }
 
   /** A lease that the release or the new leader has harmed ends only after its TTL. */
@@ -109,6 +120,11 @@ final class RegistryBench implements Workload {
 
   private int released() {
     return Math.min(MAX_RELEASED, Math.max(1, options.instances() / 5));
+  }
+
+  /** Fewer than Mooring's expiry guard holds back. */
+  private int dying() {
+    return Math.max(1, options.instances() / 10);
   }
 
   private void day(Subject subject) throws IOException {
@@ -139,7 +155,12 @@ final class RegistryBench implements Workload {
     await(registry.change(CHANGES_PER_SECOND, seconds), 2 * seconds);
     renewals.add(
         target, (registry.renewed() - renewedBefore) * 1e9 / (System.nanoTime() - releasedNs));
-    Registry.Outcome outcome = await(registry.finish(PATIENCE_SECONDS), REGISTER_SECONDS);
+    Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS), REGISTER_SECONDS);
+    Histogram expiries = await(registry.die(dying(), PATIENCE_SECONDS), REGISTER_SECONDS);
+    if (expiries.getTotalCount() > 0) {
+      late.add(target, expiries.getValueAtPercentile(99));
+    }
+    await(registry.finish(), REGISTER_SECONDS);
     long cpuMs = ProcessUsage.of(subject.target.processes()).cpuMs() + killedCpuMs - cpuBeforeMs;
     if (killed >= 0 && subject.target instanceof LocalServers servers) {
       servers.startMember(killed);

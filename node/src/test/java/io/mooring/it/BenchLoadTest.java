@@ -22,6 +22,7 @@ import io.mooring.tls.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -137,14 +138,18 @@ class BenchLoadTest {
   }
 
   @Test
-  void everyWatcherOfTheRegistrySeesEveryChange() {
+  void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     Registry registry = new Registry(connector, List.of(endpoint), 50, 10);
     registry.register().join();
     registry.watch().join();
     registry.deploy(20);
     registry.change(100, 1).join();
-    Registry.Outcome outcome = registry.finish(10).join();
+    Registry.Outcome outcome = registry.outcome(10).join();
+    Histogram lateUs = registry.die(5, 30).join();
+    registry.finish().join();
+    assertThat(lateUs.getTotalCount()).isEqualTo(5);
+    assertThat(lateUs.getMaxValue()).as("all five were seen to expire").isLessThan(20_000_000);
     assertThat(outcome.missed()).isZero();
     assertThat(outcome.expired()).isZero();
     assertThat(outcome.latencies().getTotalCount()).isEqualTo(120);

@@ -61,6 +61,13 @@ public final class Registry {
   /** Instances whose renewal was answered with the end of their lease. */
   private final BitSet lost = new BitSet();
 
+  /** When each lease was granted, or its last renewal was sent. */
+  private final long[] renewedNs;
+
+  /** Instances that have stopped renewing, and whose keys are still there. */
+  private final BitSet dying = new BitSet();
+
+  private final Histogram expiries = Recorder.newHistogram();
   private final LongAdder renewed = new LongAdder();
   private final long createdNs = System.nanoTime();
   private int open;
@@ -81,11 +88,12 @@ public final class Registry {
   public Registry(Connector connector, List<Endpoint> endpoints, int instances, int watcherCount) {
     this.loop = connector.nextLoop();
     this.instances = instances;
+    this.renewedNs = new long[instances];
     this.writing = new Link(connector, loop, endpoints, 0);
     this.renewing = new Link(connector, loop, endpoints, 1);
     this.watchers =
         new WatcherGroup(
-            connector, loop, endpoints, PREFIX, watcherCount, WATCH_LINKS, this::seenByAll);
+            connector, loop, endpoints, PREFIX, watcherCount, WATCH_LINKS, new Sightings());
     for (int i = 0; i < instances; i += INSTANCES_PER_STREAM) {
       renewals.add(new RenewalStream());
     }
@@ -114,7 +122,10 @@ public final class Registry {
                     .setID(FIRST_LEASE + i)
                     .setTTL(ttlSeconds(instances))
                     .build(),
-            granted::set)
+            i -> {
+              granted.set(i);
+              renewedNs[i] = System.nanoTime();
+            })
         .thenCompose(all -> each(instances, "/etcdserverpb.KV/Put", i -> put(i, ""), i -> {}));
   }
 
@@ -166,28 +177,64 @@ public final class Registry {
   }
 
   /**
-   * Waits until every watcher has every change, revokes all leases and closes the connections.
+   * Waits until every watcher has every change.
    *
    * @param patienceSeconds after this time, what has not arrived counts as missed
    */
-  public CompletableFuture<Outcome> finish(int patienceSeconds) {
+  public CompletableFuture<Outcome> outcome(int patienceSeconds) {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(patienceSeconds);
     later(0, () -> awaitViews(deadlineNs, outcome));
-    return outcome.thenCompose(
-        result ->
-            each(
-                    instances,
-                    "/etcdserverpb.Lease/LeaseRevoke",
-                    i -> LeaseRevokeRequest.newBuilder().setID(FIRST_LEASE + i).build(),
-                    granted::clear)
-                .thenApply(
-                    revoked -> {
-                      writing.close();
-                      renewing.close();
-                      watchers.close();
-                      return result;
-                    }));
+    return outcome;
+  }
+
+  /**
+   * Lets instances die without a word, while the others go on renewing.
+   *
+   * @param patienceSeconds an instance that outlives its TTL by so long counts as this late
+   * @return microseconds from the end of each TTL until the first watcher sees the key go
+   */
+  public CompletableFuture<Histogram> die(int count, int patienceSeconds) {
+    CompletableFuture<Histogram> done = new CompletableFuture<>();
+    long deadlineNs =
+        System.nanoTime() + TimeUnit.SECONDS.toNanos(ttlSeconds(instances) + patienceSeconds);
+    later(
+        0,
+        () -> {
+          for (int i = 0; i < count; i++) {
+            int instance = (int) ((long) i * instances / count);
+            dying.set(instance, !lost.get(instance));
+            granted.clear(instance);
+          }
+          awaitExpiries(deadlineNs, done);
+        });
+    return done;
+  }
+
+  private void awaitExpiries(long deadlineNs, CompletableFuture<Histogram> done) {
+    if (!dying.isEmpty() && System.nanoTime() - deadlineNs < 0) {
+      later(TICK_MS, () -> awaitExpiries(deadlineNs, done));
+      return;
+    }
+    dying.stream().forEach(this::recordExpiry);
+    dying.clear();
+    done.complete(expiries);
+  }
+
+  /** Revokes all leases and closes the connections. */
+  public CompletableFuture<Void> finish() {
+    loop.execute(() -> stopped = true);
+    return each(
+            instances,
+            "/etcdserverpb.Lease/LeaseRevoke",
+            i -> LeaseRevokeRequest.newBuilder().setID(FIRST_LEASE + i).build(),
+            granted::clear)
+        .thenRun(
+            () -> {
+              writing.close();
+              renewing.close();
+              watchers.close();
+            });
   }
 
   private void awaitViews(long deadlineNs, CompletableFuture<Outcome> outcome) {
@@ -195,16 +242,32 @@ public final class Registry {
       later(TICK_MS, () -> awaitViews(deadlineNs, outcome));
       return;
     }
-    stopped = true;
     long expired = Math.max(watchers.deletedKeys(), lost.cardinality());
     watchers
         .missing(0, startsNs.size())
         .thenAccept(missed -> outcome.complete(new Outcome(latencies, missed, expired)));
   }
 
-  private void seenByAll(int change, long firstNs, long lastNs) {
-    open--;
-    Recorder.record(latencies, startsNs.get(change), lastNs);
+  /** Takes what the watchers see. */
+  private final class Sightings implements WatcherGroup.Observer {
+    @Override
+    public void seenByAll(int change, long firstNs, long lastNs) {
+      open--;
+      Recorder.record(latencies, startsNs.get(change), lastNs);
+    }
+
+    @Override
+    public void deleted(int instance) {
+      if (dying.get(instance)) {
+        dying.clear(instance);
+        recordExpiry(instance);
+      }
+    }
+  }
+
+  private void recordExpiry(int instance) {
+    long dueNs = renewedNs[instance] + TimeUnit.SECONDS.toNanos(ttlSeconds(instances));
+    Recorder.record(expiries, dueNs, System.nanoTime());
   }
 
   private static PutRequest put(int instance, String value) {
@@ -295,6 +358,7 @@ public final class Registry {
       Protobuf.writeNumber(
           request.clear(), LeaseKeepAliveRequest.ID_FIELD_NUMBER, FIRST_LEASE + instance);
       call.send(request, false);
+      renewedNs[instance] = System.nanoTime();
     }
 
     @Override

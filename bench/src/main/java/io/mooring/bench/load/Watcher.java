@@ -27,6 +27,7 @@ final class Watcher implements Replies {
   private static final int EVENTS = 11 << 3 | Protobuf.BYTES;
   private static final int EVENT_TYPE = 1 << 3;
   private static final int EVENT_KEY_VALUE = 2 << 3 | Protobuf.BYTES;
+  private static final int KEY = 1 << 3 | Protobuf.BYTES;
   private static final int MOD_REVISION = 3 << 3;
   private static final int VALUE = 5 << 3 | Protobuf.BYTES;
 
@@ -38,8 +39,8 @@ final class Watcher implements Replies {
     /** The watcher has a change that it did not have before. */
     default void changed(int change) {}
 
-    /** A key was deleted. */
-    default void deleted() {}
+    /** A key was deleted; the number is what follows the prefix in it. */
+    default void deleted(int number) {}
   }
 
   private final EventLoop loop;
@@ -138,29 +139,30 @@ final class Watcher implements Replies {
       if (tag == EVENT_TYPE) {
         deletion = Protobuf.readVarint(message) != 0;
       } else if (tag == EVENT_KEY_VALUE) {
-        change = keyValue(message);
+        change = keyValue(message, deletion);
       } else {
         Protobuf.skip(message, tag);
       }
     }
     if (deletion) {
-      observer.deleted();
+      observer.deleted(change);
     } else if (change >= 0 && !seen.get(change)) {
       seen.set(change);
       observer.changed(change);
     }
   }
 
-  /** Returns the number at the start of the value; −1 if there is none. */
-  private int keyValue(ByteBuf message) {
+  /** Returns the number at the start of the value, or in a deleted key; −1 if there is none. */
+  private int keyValue(ByteBuf message, boolean deleted) {
     int end = endOfField(message);
     int change = -1;
     while (message.readerIndex() < end) {
       int tag = (int) Protobuf.readVarint(message);
       if (tag == MOD_REVISION) {
         nextRevision = Protobuf.readVarint(message) + 1;
-      } else if (tag == VALUE) {
+      } else if (tag == (deleted ? KEY : VALUE)) {
         int valueEnd = endOfField(message);
+        message.skipBytes(deleted ? prefix.length() : 0);
         change = number(message, Math.min(valueEnd, message.readerIndex() + LONGEST_NUMBER));
         message.readerIndex(valueEnd);
       } else {

@@ -25,6 +25,9 @@ final class WatcherGroup implements Watcher.Observer {
      * @param lastNs when the last watcher had it
      */
     void seenByAll(int change, long firstNs, long lastNs);
+
+    /** Takes the number in a deleted key, once from each watcher. */
+    default void deleted(int number) {}
   }
 
   private final EventLoop loop;
@@ -139,7 +142,8 @@ final class WatcherGroup implements Watcher.Observer {
   }
 
   @Override
-  public void deleted() {
+  public void deleted(int number) {
     deletions++;
+    observer.deleted(number);
   }
 }

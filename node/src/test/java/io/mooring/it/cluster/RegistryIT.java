@@ -76,7 +76,8 @@ class RegistryIT {
       during(registry, cluster, cluster::kill9, 0, cluster::restart);
       during(registry, cluster, cluster::pause, PAUSE_SECONDS, cluster::resume);
       during(registry, cluster, disks::hold, HANG_SECONDS, disks::release);
-      Registry.Outcome outcome = await(registry.finish(PATIENCE_SECONDS));
+      Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS));
+      await(registry.finish());
       reporter.publishEntry(
           engine + ", " + INSTANCES + " instances, " + WATCHERS + " watchers",
           "%d events missed, %d instances vanished, changes seen by all after %d ms (median), %d ms"
