@@ -3,7 +3,9 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.check.Report;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,8 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Measures how long writes stop when the leader is killed: from the kill to the first write that
- * another member answers. Real etcd takes part for comparison. {@code -Dleaderloss.kills=…} sets
- * the number of kills.
+ * another member answers. Other clients work meanwhile, and their history must be linearizable.
+ * Real etcd takes part for comparison. {@code -Dleaderloss.kills=…} sets the number of kills.
  */
 @Tag("long")
 @Tag("alone")
@@ -26,6 +28,7 @@ class LeaderLossIT {
 
   private static final int KILLS = Integer.getInteger("leaderloss.kills", 3);
   private static final int MEMBERS = 3;
+  private static final int CLIENTS = 16;
   private static final long CALL_TIMEOUT_MS = 100;
 
   /** The election timeout that {@link ServerCluster} sets for its members. */
@@ -46,7 +49,9 @@ class LeaderLossIT {
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring("lmdb");
     List<Long> standstills = new ArrayList<>();
     int lostVotes = 0;
+    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
     try (ServerCluster cluster = ServerCluster.startDirect(temp, program, MEMBERS);
+        Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS);
         Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {
       for (int kill = 0; kill < KILLS; kill++) {
         int leader = cluster.awaitLeader();
@@ -67,6 +72,10 @@ class LeaderLossIT {
         cluster.awaitLeader();
         assertThat(puts.value(asked, "k")).isEqualTo("after" + kill);
       }
+      load.awaitAnswers(CLIENTS);
+      Report report = load.judge();
+      reporter.publishEntry(name + ", history", report.toString());
+      assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
     }
     Collections.sort(standstills);
     reporter.publishEntry(
