@@ -115,6 +115,9 @@ public final class ApplyDriver implements Applier {
    */
   private final List<Runnable> held = new ArrayList<>();
 
+  /** Snapshots that wait for the same; later entries do not wait for them. */
+  private final List<Reply<ViewSnapshot>> freezes = new ArrayList<>();
+
   private @Nullable WriteBatch batch;
   private int batchEntries;
   private long batchBytes;
@@ -174,7 +177,7 @@ public final class ApplyDriver implements Applier {
    *
    * @param background a loop whose tasks may block, and that does nothing else
    * @param minKeys number of keys from which a range is large, 1 or more
-   * @param maxPreviewBytes heap for the writes that pass such a delete; further ones wait for it
+   * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
    */
   public void deleteOn(Loop background, int minKeys, long maxPreviewBytes) {
     loop.execute(
@@ -250,27 +253,31 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Takes a snapshot of the state after all entries that have arrived. Any thread.
+   * Takes a snapshot of the newest view, or of a later one if that is a preview. Any thread.
    *
    * @param caller the loop on which the future completes
    * @return the snapshot, to be closed by the caller; fails if the engine cannot open one now
    */
   public Future<ViewSnapshot> freeze(Loop caller) {
     Reply<ViewSnapshot> reply = Reply.on(caller);
-    onRealEngine(
-        () -> {
-          try {
-            Snapshot snapshot = engine.snapshot();
-            Check.that(
-                snapshot.state().appliedIndex() == view.appliedIndex(),
-                "engine and view differ (M11)");
-            replies.succeed(reply, new ViewSnapshot(view, snapshot));
-          } catch (EngineException e) {
-            replies.fail(reply, e);
-          }
-          replies.flush();
-        });
+    loop.execute(() -> guarded(() -> freeze(reply)));
     return reply.promise().future();
+  }
+
+  private void freeze(Reply<ViewSnapshot> reply) {
+    if (deleting != null) {
+      freezes.add(reply);
+      return;
+    }
+    try {
+      Snapshot snapshot = engine.snapshot();
+      Check.that(
+          snapshot.state().appliedIndex() == view.appliedIndex(), "engine and view differ (M11)");
+      replies.succeed(reply, new ViewSnapshot(view, snapshot));
+    } catch (EngineException e) {
+      replies.fail(reply, e);
+    }
+    replies.flush();
   }
 
   /**
@@ -440,8 +447,8 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Publishes a range as deleted, and goes on with a preview. The view has no events for this
-   * revision, so watch hubs read them from the engine.
+   * Publishes a range as deleted, and goes on with a preview. Watchers of the range read the events
+   * of this revision from the engine.
    *
    * @return the real delete, not started yet
    */
@@ -461,7 +468,7 @@ public final class ApplyDriver implements Applier {
     deleting = background;
     machine = machine.preview(deleted);
     engine = deleted;
-    publish();
+    publish(keys);
     return background;
   }
 
@@ -529,6 +536,10 @@ public final class ApplyDriver implements Applier {
   }
 
   private void publish() {
+    publish(null);
+  }
+
+  private void publish(@Nullable KeyRange deleted) {
     View before = view;
     View now = machine.view(engine);
     Check.that(now.revision() >= before.revision(), "revision fell (M7)");
@@ -537,7 +548,7 @@ public final class ApplyDriver implements Applier {
     if (now.compactRevision() > before.compactRevision()) {
       meter.compactionBegan(now.compactRevision(), loop.nowNs());
     }
-    EventBatch events = new EventBatch(before.revision(), now, effects.takeRevisions());
+    EventBatch events = new EventBatch(before.revision(), now, effects.takeRevisions(), deleted);
     for (EventSink sink : eventSinks) {
       // A hub whose queue is full has marked its watchers unsynced; they will read from the engine.
       boolean ignored = sink.offer(events);
@@ -640,6 +651,8 @@ public final class ApplyDriver implements Applier {
       engine = realEngine;
       publish();
       scheduleMaintenance();
+      freezes.forEach(ApplyDriver.this::freeze);
+      freezes.clear();
       List<Runnable> steps = List.copyOf(held);
       held.clear();
       steps.forEach(ApplyDriver.this::guarded);

@@ -14,6 +14,7 @@ import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.CommandEntry;
 import io.mooring.raft.core.Entry;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Executor;
 
@@ -37,17 +38,20 @@ import java.util.concurrent.Executor;
  */
 final class BackgroundDelete {
 
-  /** The apply thread waits for a round of at most this many entries, which is then the last. */
-  private static final int LAST_ROUND_ENTRIES = 256;
+  /**
+   * The apply thread waits for a round that is at most this large, which is then the last: about
+   * 300 small puts, or deletes of 1,000 keys.
+   */
+  private static final long LAST_ROUND_BYTES = 256 << 10;
 
-  /** Entries in one commit of the background thread. */
-  private static final int COMMIT_ENTRIES = 256;
+  /** Size of the entries after which the background thread commits. */
+  private static final long COMMIT_BYTES = 256 << 10;
 
   /** Estimated heap size of an entry without its data. */
   private static final int ENTRY_BYTES = 100;
 
   /**
-   * Where and from which size ranges are deleted in the background.
+   * The thread and the size threshold for deletes in the background.
    *
    * @param loop a loop whose tasks may block
    * @param minKeys 1 or more
@@ -61,7 +65,7 @@ final class BackgroundDelete {
     /** The engine has committed the delete, and no later entry yet. */
     void deleted(Outcome outcome, MvccEngine engine, long tookNs);
 
-    /** The machine has applied the same as the preview. Both belong to the apply thread again. */
+    /** The machine has caught up. It and its engine belong to the apply thread again. */
     void caughtUp(Machine machine, MvccEngine engine);
   }
 
@@ -79,6 +83,10 @@ final class BackgroundDelete {
   private List<Entry> behind = new ArrayList<>();
 
   private long entryBytes;
+
+  /** The value of {@link #previewBytes} when the current round began. */
+  private long sentBytes;
+
   private boolean lastRound;
 
   /**
@@ -122,7 +130,12 @@ final class BackgroundDelete {
 
   /** Returns whether the preview may apply another entry; if not, the entry waits for the end. */
   boolean acceptsEntries() {
-    return !lastRound && entryBytes + preview.heapBytes() < config.maxPreviewBytes();
+    return !lastRound && previewBytes() < config.maxPreviewBytes();
+  }
+
+  /** Estimates the heap for all entries since the delete, and with it the work to apply them. */
+  private long previewBytes() {
+    return entryBytes + preview.heapBytes();
   }
 
   /** Adds an entry that the preview has applied. */
@@ -155,15 +168,18 @@ final class BackgroundDelete {
       return;
     }
     behind = new ArrayList<>();
-    lastRound = entries.size() <= LAST_ROUND_ENTRIES;
+    lastRound = previewBytes() - sentBytes <= LAST_ROUND_BYTES;
+    sentBytes = previewBytes();
     round(() -> applyAgain(entries));
   }
 
   /** Background thread. The preview has reported outcomes and effects already. */
   private void applyAgain(List<Entry> entries) {
-    for (int from = 0; from < entries.size(); from += COMMIT_ENTRIES) {
+    for (Iterator<Entry> rest = entries.iterator(); rest.hasNext(); ) {
       WriteBatch batch = engine.begin();
-      for (Entry entry : entries.subList(from, Math.min(entries.size(), from + COMMIT_ENTRIES))) {
+      for (long bytes = 0; bytes < COMMIT_BYTES && rest.hasNext(); ) {
+        Entry entry = rest.next();
+        bytes += ENTRY_BYTES + entry.data().length;
         byte[] data = CommandEntry.command(entry);
         if (data == null) {
           machine.skip(entry.index(), entry.term());

@@ -1,7 +1,9 @@
 package io.mooring.apply;
 
 import io.mooring.machine.View;
+import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The events of one engine batch. Batches follow each other without a gap: {@code fromRevision} is
@@ -10,5 +12,14 @@ import java.util.List;
  * @param fromRevision exclusive
  * @param view the view published with the batch
  * @param revisions ascending and immutable; empty if the batch changed no keys
+ * @param deleted if not null, the batch is the delete of this range and nothing else. It has too
+ *     many events to list; they must be read from the engine
  */
-public record EventBatch(long fromRevision, View view, List<RevisionEvents> revisions) {}
+public record EventBatch(
+    long fromRevision, View view, List<RevisionEvents> revisions, @Nullable KeyRange deleted) {
+
+  /** Creates a batch that is not the delete of a large range. */
+  public EventBatch(long fromRevision, View view, List<RevisionEvents> revisions) {
+    this(fromRevision, view, revisions, null);
+  }
+}

@@ -236,12 +236,14 @@ public final class Limits {
   public static final int UNCOMMITTED_BYTES_HEAP_PART = 16;
 
   /**
-   * Keys from which a {@code DeleteRange} runs in the background. The apply thread deletes fewer
-   * within about 20 ms.
+   * Minimum number of keys for a {@code DeleteRange} to run in the background. Smaller ones are
+   * left to the apply thread.
    */
   public static final int LARGE_DELETE_KEYS = 4_096;
 
-  /** Writes that pass such a delete stay on the heap until it ends. Further ones wait for it. */
+  /**
+   * Heap for the writes that are applied while such a delete runs. Further ones wait for its end.
+   */
   public static final long PREVIEW_BYTES = 256L << 20;
 
   /** See {@link #PREVIEW_BYTES}. */

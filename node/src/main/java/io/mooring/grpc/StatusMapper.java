@@ -17,7 +17,7 @@ public final class StatusMapper {
 
   /**
    * Some texts repeat a header of the request, and wait on the heap for a client that does not
-   * read. Encoded, this many characters still fit into the memory that is reckoned for a stream.
+   * read. Encoded, this many characters still fit into the memory budgeted for a stream.
    */
   private static final int MAX_TEXT_CHARS = 500;
 

@@ -483,7 +483,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     } catch (RuntimeException e) {
       failUnexpectedly(e);
     }
-    // While the socket is full, frames share one buffer; each write would keep its own.
+    // While the socket is full, frames share one buffer; separate writes would each hold one.
     if (channel.isWritable() || state != State.OPEN) {
       writeFrames();
     }

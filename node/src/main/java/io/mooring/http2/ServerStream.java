@@ -53,7 +53,7 @@ public final class ServerStream {
   private boolean responseEnded;
   private boolean closed;
 
-  /** Runs from the end of the response to that of the request; null in the usual order. */
+  /** Runs from the end of the response to that of the request; null if the request ended first. */
   private @Nullable Future<?> lingering;
 
   /** Receives what the client does with a stream. */
@@ -358,8 +358,8 @@ public final class ServerStream {
 
   /**
    * The stream stays open for the rest of the request: some clients and proxies drop a response
-   * that a reset follows at once. A Go client, however, never ends a request that was answered
-   * while it was sending, so the reset comes a little later.
+   * that is immediately followed by a reset. A Go client, however, never ends a request that was
+   * answered while it was sending, so the reset comes a little later.
    */
   private void endResponse() {
     responseEnded = true;

@@ -37,7 +37,7 @@ final class CatchUp {
 
   /**
    * Sets the pause of a group: if writers made one revision for every hundred that a slice has
-   * read, the pause is as long as the slice was.
+   * read, the pause is as long as the slice took.
    */
   private static final int PAUSE_FACTOR = 100;
 

@@ -9,6 +9,7 @@ import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.machine.View;
+import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.read.ReaderPool;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers events to all watchers of one client loop. The apply thread offers batches of events
@@ -224,7 +226,7 @@ public final class WatchHub implements EventSink {
         }
       }
       if (backlogPosition == batch.revisions().size()) {
-        skipTo(batch.view().revision());
+        skipTo(batch.view().revision(), batch.deleted());
         countDequeued(batch);
         backlog.removeFirst();
         backlogPosition = 0;
@@ -303,6 +305,16 @@ public final class WatchHub implements EventSink {
 
   /** Moves to a revision without its events; the synced watchers must read them from the engine. */
   private void skipTo(long target) {
+    skipTo(target, null);
+  }
+
+  /**
+   * Moves to a revision without its events.
+   *
+   * @param changed has all keys that have changed, so that watchers of others stay synced; null if
+   *     they are not known
+   */
+  private void skipTo(long target, @Nullable KeyRange changed) {
     if (target <= revision) {
       return;
     }
@@ -313,7 +325,8 @@ public final class WatchHub implements EventSink {
     List<Watcher> behind = new ArrayList<>();
     synced.visitAll(
         watcher -> {
-          if (watcher.minRevision() <= target) {
+          if (watcher.minRevision() <= target
+              && (changed == null || changed.overlaps(watcher.spec().range()))) {
             behind.add(watcher);
           }
         });

@@ -9,6 +9,8 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.testing.Covers;
 import io.mooring.error.EtcdError;
@@ -18,12 +20,13 @@ import io.mooring.machine.hash.StateHash;
 import io.mooring.sim.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What passes the delete of a large range, and what waits for it. The background thread hangs. */
+/** What goes on during the delete of a large range, and what waits. The background thread hangs. */
 @Covers("O10")
 class BackgroundDeleteTest {
 
@@ -150,9 +153,11 @@ class BackgroundDeleteTest {
   @Test
   void aSnapshotAndAStopWaitForTheRealEngine() {
     fixture.add(deletePrefix("a/"));
-    fixture.add(put("c", "v"));
     fixture.run();
     Future<ViewSnapshot> frozen = fixture.driver.freeze(fixture.client);
+    Future<Outcome> put = fixture.add(put("c", "v"));
+    fixture.run();
+    assertThat(put.isComplete()).as("writes do not wait for the snapshot").isTrue();
     Future<Long> stopped = fixture.driver.stop(fixture.client);
     fixture.scheduler.runReady();
     assertThat(frozen.isComplete() || stopped.isComplete()).isFalse();
@@ -162,6 +167,20 @@ class BackgroundDeleteTest {
     assertThat(frozen.result().view().engine()).isSameAs(fixture.engine);
     assertThat(stopped.result()).isEqualTo(2 * KEYS + 2);
     frozen.result().close();
+  }
+
+  /** A watcher that catches up would otherwise lose its pin, and be cancelled as compacted. */
+  @Test
+  void pinsHoldAcrossThePreview() {
+    PinRegistry.Pin before = fixture.pins.tryPin(fixture.engine, 2, "test", Long.MAX_VALUE);
+    fixture.add(deletePrefix("a/"));
+    fixture.run();
+    MvccEngine preview = fixture.driver.view().engine();
+    PinRegistry.Pin during = fixture.pins.tryPin(preview, 2, "test", Long.MAX_VALUE);
+
+    assertThat(preview).isNotSameAs(fixture.engine);
+    assertThat(Objects.requireNonNull(before).isOf(preview)).isTrue();
+    assertThat(Objects.requireNonNull(during).isOf(fixture.engine)).isTrue();
   }
 
   @Test

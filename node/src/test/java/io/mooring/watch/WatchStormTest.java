@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.testing.Covers;
+import io.mooring.apply.EventBatch;
+import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,6 +90,27 @@ class WatchStormTest {
     assertThat(catchUpMs(10)).isBetween(3 * aloneMs, 8 * aloneMs);
     // These writers would outrun a watcher that always made its longest pause.
     assertThat(catchUpMs(60)).isBetween(3 * aloneMs, 10 * aloneMs);
+  }
+
+  @Test
+  @Covers("O10")
+  void onlyTheWatchersOfALargeDeletedRangeReadHistory() {
+    HubWorld world = world();
+    KeyRange deleted = KeyRange.ofPrefix(ByteString.copyFromUtf8("a/"));
+    world.reader.pause(1_000_000_000);
+    world.client.execute(
+        () -> {
+          WatchSession session = world.hub.open(new FakeWatchStream(Integer.MAX_VALUE));
+          for (String prefix : List.of("", "a/b", "a0", "b")) {
+            create(session, KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)), 0);
+          }
+          View after = View.of(new RangeTombstoneEngine(world.engine, deleted, 1, 1));
+          assertThat(world.hub.offer(new EventBatch(1, after, List.of(), deleted))).isTrue();
+        });
+    world.sim.runReady();
+
+    assertThat(world.hub.revision()).isEqualTo(2);
+    assertThat(world.hub.syncedCount()).isEqualTo(2);
   }
 
   /** Returns how long a watcher needs for 30,000 revisions, if a read of 1,000 takes 4 ms. */

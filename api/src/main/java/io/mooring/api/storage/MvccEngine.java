@@ -14,6 +14,11 @@ public interface MvccEngine extends AutoCloseable {
   /** The name of the engine's provider. */
   String name();
 
+  /** The engine that stores the data: this one, unless it is a layer over another. */
+  default MvccEngine base() {
+    return this;
+  }
+
   /** The state of the newest commit. */
   EngineState state();
 

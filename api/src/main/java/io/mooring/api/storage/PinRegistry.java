@@ -59,7 +59,7 @@ public final class PinRegistry {
      * one.
      */
     public boolean isOf(MvccEngine asked) {
-      return engine == null || engine == asked;
+      return engine == null || engine.base() == asked.base();
     }
 
     /** The engine that was given to {@link #tryPin}. */

@@ -63,6 +63,11 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
         && (end == null || Arrays.compareUnsigned(key, end) < 0);
   }
 
+  /** Returns whether two ranges that are not empty have a key in common. */
+  public boolean overlaps(KeyRange other) {
+    return contains(other.from) || other.contains(from);
+  }
+
   /** Compares the ends of two ranges; null is no end, and the highest. */
   public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
     if (a == null || b == null) {

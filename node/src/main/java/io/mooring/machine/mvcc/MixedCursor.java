@@ -8,22 +8,22 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that stands either at the version of an engine's cursor or at a version on the heap. A
- * tombstone is version 0 of its key. Subclasses decide the order. One thread at a time.
+ * A cursor that is positioned either at the version of an engine's cursor or at a version on the
+ * heap. A tombstone is version 0 of its key. Subclasses decide the order. One thread at a time.
  */
 abstract class MixedCursor implements ChangeCursor {
 
   private @Nullable VersionCursor stored;
   private @Nullable Version onHeap;
 
-  /** Moves to the version at which an engine's cursor stands. Returns true, as {@link #next}. */
+  /** Moves to the current version of an engine's cursor. Always returns true, for {@link #next}. */
   final boolean show(VersionCursor cursor) {
     stored = cursor;
     onHeap = null;
     return true;
   }
 
-  /** Moves to a version with its payload. Returns true, as {@link #next}. */
+  /** Moves to a version with its payload. Always returns true, for {@link #next}. */
   final boolean show(Version version) {
     onHeap = version;
     return true;

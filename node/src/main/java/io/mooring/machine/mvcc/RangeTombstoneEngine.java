@@ -78,7 +78,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
         index, term, revision, compactRevision, before.keyCount(), before.logicalBytes());
   }
 
-  /** Returns the engine that follows this one. */
+  @Override
   public MvccEngine base() {
     return base;
   }

@@ -43,7 +43,7 @@ final class Progress {
   /** The member was sent a snapshot, and since then has neither caught up nor gone silent. */
   private boolean needsLogAfterSnapshot;
 
-  /** Quorum checks that a silent member may miss before the leader gives up its log on disk. */
+  /** Quorum checks that a silent member may miss before the leader stops retaining log for it. */
   private static final int PATIENCE_CHECKS = 60;
 
   /** What is left of {@link #PATIENCE_CHECKS}; 0 unless the member catches up after a snapshot. */
@@ -277,8 +277,8 @@ final class Progress {
   }
 
   /**
-   * The same for the log on disk. Space there is cheap compared with another snapshot, so this
-   * outlasts a pause or a restart of the member.
+   * Whether the leader must keep these entries on its disk. Space there is cheap compared with
+   * another snapshot, so this outlasts a pause or a restart of the member.
    */
   boolean isSnapshotRecipient() {
     return state == State.SNAPSHOT || patienceChecks > 0;

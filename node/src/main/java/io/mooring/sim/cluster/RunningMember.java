@@ -145,7 +145,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     usualDisk();
     MvccEngine engine = openStores();
     apply = new ApplyDriver(applyLoop, engine, pins, this, this::fatal);
-    // Every range is large, and about twenty writes can pass its delete.
+    // Every range is large, and about twenty writes are applied while it is deleted.
     apply.deleteOn(deleteLoop, 1, 10_000);
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     world.truth.published(member.id, apply.view());

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OrderedBatch extends StoreReads implements WriteBatch {
 
-  /** A delete of a range reads at most about so many keys before it deletes them. */
+  /** A delete of a range reads a page of at most 1,000 keys before it deletes them. */
   private static final int WALKED_ROWS = 1_024;
 
   private final OrderedEngine engine;
