@@ -286,7 +286,7 @@ class LockServiceTest {
     assertThat(member.stats.txns.sum() - reads).isEqualTo(calls);
   }
 
-  @org.junit.jupiter.api.RepeatedTest(2)
+  @Test
   void locksNeedThePermissionsOfTheirKeys() {
     String password = "secret";
     addUser("root", "root", password);
@@ -311,6 +311,7 @@ class LockServiceTest {
       assertThat(refusal(ann.lock("b", 0))).isEqualTo("UNKNOWN etcdserver: permission denied");
       LockResponse held = get(ann.lock("a", 0));
       Future<?> waiting = ann.lock("a", 0);
+      awaitWaiting(1); // calls that are sent together may enter the queue in either order
       Future<?> denied = ann.lock("a", 0);
       awaitWaiting(2);
       // The token ends; the user and the permissions stay.
@@ -319,21 +320,6 @@ class LockServiceTest {
               .setUserChangePassword(AuthUserChangePasswordRequest.newBuilder().setName("ann")));
       assertThat(refusal(ann.lock("a", 0))).isEqualTo("UNKNOWN etcdserver: invalid auth token");
       root.unlock(held.getKey());
-      try {
-        waiting.get(4, java.util.concurrent.TimeUnit.SECONDS);
-      } catch (Exception e) {
-        System.err.println(
-            "XX "
-                + (denied.isDone() ? refusal(denied) : "")
-                + " first "
-                + waiting.isDone()
-                + " "
-                + root.queue("a")
-                + " held "
-                + held.getKey()
-                + " watchers "
-                + member.hubs.stream().mapToInt(WatchHub::watcherCount).sum());
-      }
       get(waiting);
       auth(
           AuthCommand.newBuilder()
