@@ -263,8 +263,10 @@ final class RaftInvariants {
    */
   private void commits(RunningMember life, RaftStatus status) {
     Long beginning = beginningOfTerm.get(status.term());
+    // A member that is alone sends no entries, so only the reference sees the first of its term.
+    boolean committedInTerm = world.truth.last().term() == status.term();
     that(
-        beginning != null && status.commitIndex() >= beginning,
+        committedInTerm || (beginning != null && status.commitIndex() >= beginning),
         () -> "R10 " + life.member + " commits only older terms: " + status);
     quorum(
         life,
