@@ -33,7 +33,7 @@ final class BenchHelp {
       watch               many watchers of one prefix that all see every change: events a second,
                           latency to the first and the last watcher, missed events
       registry            a day of a service registry: instances with leases, watchers, a release,
-                          and with --members 3 a killed leader; counts missed events, and times expiries
+                          and with --members 3 a killed leader; missed events and late expiries
       catch-up            puts beside a watcher that is far behind, and without it
       purge               puts beside a delete of all keys, and beside their compaction
       cold                puts in the first ten seconds of new processes

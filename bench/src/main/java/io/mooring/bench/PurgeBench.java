@@ -69,7 +69,7 @@ final class PurgeBench implements Workload {
         progress.step("purge %d of %d, %s".formatted(round, options.rounds(), target));
         Subject.awaitRest(subjects);
         Recorder puts = put(subject, options.seconds(), Load.Progress.NONE);
-        alone.add(target, puts.allLatencies().getMaxValue());
+        alone.add(target, (double) puts.allLatencies().getMaxValue());
         putBeside(subject, delete, "DeleteRange", KeySpace.deleteAll());
         Endpoint member = subject.recipients().get(0);
         long revision = Recipients.status(member, connector).getHeader().getRevision();
@@ -108,8 +108,8 @@ final class PurgeBench implements Workload {
     String target = subject.target.name();
     Call call = new Call(subject.recipients().get(0), "/etcdserverpb.KV/" + method, request);
     Recorder puts = put(subject, LONGEST_SECONDS, call);
-    phase.slowestPut.add(target, puts.allLatencies().getMaxValue());
-    phase.medianPut.add(target, puts.allLatencies().getValueAtPercentile(50));
+    phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());
+    phase.medianPut.add(target, (double) puts.allLatencies().getValueAtPercentile(50));
     if (call.succeeded) {
       phase.duration.add(target, (call.answeredNs - call.sentNs) / 1_000.0);
     } else {
