@@ -41,6 +41,7 @@ class LeaderLossIT {
   private static final long LIMIT_MS = 20_000;
 
   @TempDir Path temp;
+  private int attempts;
 
   @ParameterizedTest
   @ValueSource(strings = {"etcd", "mooring"})
@@ -65,12 +66,12 @@ class LeaderLossIT {
           asked = (asked + 1) % MEMBERS;
           asked = asked == leader ? (asked + 1) % MEMBERS : asked;
           assertThat(elapsedMs(killedNs)).isLessThan(LIMIT_MS);
-        } while (!puts.put(asked, "k", "after" + kill).ok());
+        } while (!puts.put(asked, "after" + kill, nextValue()).ok());
         standstills.add(elapsedMs(killedNs));
         lostVotes += cluster.term(asked) == term + 1 ? 0 : 1;
         cluster.restart(leader);
         cluster.awaitLeader();
-        assertThat(puts.value(asked, "k")).isEqualTo("after" + kill);
+        assertThat(puts.value(asked, "after" + kill)).startsWith("attempt");
       }
       load.awaitAnswers(CLIENTS);
       Report report = load.judge();
@@ -105,9 +106,14 @@ class LeaderLossIT {
     }
   }
 
-  private static void awaitPut(Puts puts, int member, String value) {
+  /** The check of the history takes a value that was written twice for a defect. */
+  private String nextValue() {
+    return "attempt" + attempts++;
+  }
+
+  private void awaitPut(Puts puts, int member, String key) {
     long startNs = System.nanoTime();
-    while (!puts.put(member, "k", value).ok()) {
+    while (!puts.put(member, key, nextValue()).ok()) {
       assertThat(elapsedMs(startNs)).isLessThan(LIMIT_MS);
     }
   }
