@@ -125,7 +125,10 @@ public final class ServerCluster implements AutoCloseable {
 
   /** Returns the term of a member, which must be able to answer. */
   public long term(int member) {
-    return Objects.requireNonNull(status(member)).getRaftTerm();
+    // A member under load may miss the short time-out of one call.
+    StatusResponse status =
+        Awaitility.await().pollDelay(Duration.ZERO).until(() -> status(member), Objects::nonNull);
+    return Objects.requireNonNull(status).getRaftTerm();
   }
 
   /** Waits until all running members report the same leader, and returns its number. */
