@@ -89,6 +89,10 @@ final class Logging {
       builder.add(builder.newLogger("io.netty", Level.ERROR));
       // Logs an error for each connection that is not HTTP, so that any client could fill the log.
       builder.add(builder.newLogger("io.vertx.core.net.impl.ConnectionBase", Level.OFF));
+      // Logs an error when a connection ends after its event loop, which any stop can bring about.
+      builder.add(
+          builder.newLogger(
+              "io.netty.util.concurrent.DefaultPromise.rejectedExecution", Level.OFF));
     }
     return builder.build();
   }

@@ -16,6 +16,10 @@ public final class CapturedLog extends AbstractAppender implements AutoCloseable
 
   private static final String SWITCHED_OFF = "io.vertx.core.net.impl.ConnectionBase";
 
+  /** Netty reports here what ends after its event loop, even a loop of an earlier test. */
+  private static final String AFTER_SHUTDOWN =
+      "io.netty.util.concurrent.DefaultPromise.rejectedExecution";
+
   private static final AtomicLong CREATED = new AtomicLong();
 
   private final ConcurrentLinkedQueue<String> lines = new ConcurrentLinkedQueue<>();
@@ -56,6 +60,7 @@ public final class CapturedLog extends AbstractAppender implements AutoCloseable
   public void append(LogEvent event) {
     if (!event.getLoggerName().startsWith(source)
         || !event.getLevel().isMoreSpecificThan(level)
+        || event.getLoggerName().equals(AFTER_SHUTDOWN)
         || defects && (event.getThrown() == null || event.getLoggerName().equals(SWITCHED_OFF))) {
       return;
     }
