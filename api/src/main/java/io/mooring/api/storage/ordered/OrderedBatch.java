@@ -26,6 +26,9 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   /** A delete of a range reads a page of at most 1,000 keys before it deletes them. */
   private static final int WALKED_ROWS = 1_024;
 
+  /** A larger batch decodes its links again; kept, they would be half of its objects. */
+  private static final int KEPT_LINKS = 16_384;
+
   private final OrderedEngine engine;
   private final HeapState base;
   private final TreeEditor<Row> overlay;
@@ -35,7 +38,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   private final List<Row> seeds = new ArrayList<>();
   private final List<Row> changes = new ArrayList<>();
 
-  /** Links of {@link #changes}; reading them back from the slabs would mean decoding them. */
+  /** Links of the first {@link #changes}; reading them back from the slabs means decoding them. */
   private final List<Links> changesLinks = new ArrayList<>();
 
   private @Nullable TreeEditor<TableRow> ownTables;
@@ -136,7 +139,9 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     lastLookup = row;
     tail.add(row);
     changes.add(row);
-    changesLinks.add(links);
+    if (changesLinks.size() < KEPT_LINKS) {
+      changesLinks.add(links);
+    }
     writtenBytes += row.logicalBytes();
     heapBytes += row.heapBytes();
   }
@@ -243,7 +248,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   }
 
   Links linksOf(int change) {
-    return changesLinks.get(change);
+    return change < KEPT_LINKS ? changesLinks.get(change) : changes.get(change).links();
   }
 
   long writtenBytes() {

@@ -223,7 +223,7 @@ public final class OrderedEngine implements MvccEngine {
     }
     writtenBytes = committed.writtenBytes();
     Backlog.PendingCommit pending = committed.pending(++sequence, next.state());
-    lastBatchRows = changes.size() + pending.seeds().length;
+    lastBatchRows = pending.rows();
     writerOverlay = next.overlay();
     if (pending.seeds().length == 0) {
       heap = next;

@@ -18,7 +18,8 @@ final class Trimmer {
   private final ConcurrentLinkedQueue<FlushResult> stored = new ConcurrentLinkedQueue<>();
 
   /**
-   * The transaction whose merged rows are being removed, and how many of them are removed already.
+   * The transaction whose rows are being removed, and how many of them are removed already: first
+   * those of tables, then the merged ones.
    */
   private @Nullable FlushResult current;
 
@@ -63,15 +64,20 @@ final class Trimmer {
         current = next;
         dropped = 0;
         storedThrough = next.historyThrough();
-        dropTables(next.tables(), tables);
-        left -= next.tables().length;
         slabs.releaseAll(next.superseded());
       }
-      for (; dropped < next.merged().length && left > 0; dropped++, left--) {
-        dropMerged(next.merged()[dropped], overlay);
-        slabs.release(next.merged()[dropped]);
+      int tableRows = next.tables().length;
+      int rows = tableRows + next.merged().length;
+      for (; dropped < rows && left > 0; dropped++, left--) {
+        if (dropped < tableRows) {
+          dropTableRow(next.tables()[dropped], tables);
+        } else {
+          Row merged = next.merged()[dropped - tableRows];
+          dropMerged(merged, overlay);
+          slabs.release(merged);
+        }
       }
-      if (dropped == next.merged().length) {
+      if (dropped == rows) {
         current = null;
       }
     }
@@ -87,11 +93,9 @@ final class Trimmer {
 
   /** A row that was written again meanwhile is a different object and stays. */
   @SuppressWarnings("ReferenceEquality")
-  private static void dropTables(TableRow[] rows, TreeEditor<TableRow> tables) {
-    for (TableRow row : rows) {
-      if (tables.get(row.storeKey()) == row) {
-        tables.remove(row.storeKey());
-      }
+  private static void dropTableRow(TableRow row, TreeEditor<TableRow> tables) {
+    if (tables.get(row.storeKey()) == row) {
+      tables.remove(row.storeKey());
     }
   }
 
