@@ -16,11 +16,13 @@ import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.CommandCodec;
+import io.mooring.machine.LargeDeletes;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.DeferredReads;
+import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
@@ -56,7 +58,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on the apply loop, whose tasks may block: a commit waits while the engine's write-behind
  * buffer is full, and this slows down the whole system as intended. Any exception here stops the
- * member, and no command of the batch is acknowledged. The delete of a large range would take
+ * member, and no command of the batch is acknowledged. The delete of very many keys would take
  * seconds, and is left to a {@link BackgroundDelete}.
  */
 public final class ApplyDriver implements Applier {
@@ -172,11 +174,11 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Lets large ranges be deleted in the background; without this call the apply thread deletes
+   * Lets very many keys be deleted in the background; without this call the apply thread deletes
    * them. Any thread.
    *
    * @param background a loop whose tasks may block, and that does nothing else
-   * @param minKeys number of keys from which a range is large, 1 or more
+   * @param minKeys number of keys from which a delete is large, 1 or more
    * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
    */
   public void deleteOn(Loop background, int minKeys, long maxPreviewBytes) {
@@ -304,7 +306,7 @@ public final class ApplyDriver implements Applier {
               restored.appliedIndex());
           machine = restored;
           engine = next;
-          publish();
+          publish(null);
           release(engine.reclaimedRevision());
           scheduleMaintenance();
           replies.succeed(reply, view);
@@ -389,13 +391,14 @@ public final class ApplyDriver implements Applier {
     byte[] data = CommandEntry.command(entry);
     Command command = data == null ? null : CommandCodec.decode(data);
     BackgroundDelete.Config config = largeDeletes;
-    if (command != null && command.hasDeleteRange() && config != null) {
-      KeyRange keys = machine.largeDelete(batch(), command, config.minKeys());
-      if (keys != null && running != null) {
-        return false; // one at a time
-      }
-      if (keys != null) {
-        preview(entry, keys, config, reply).start(entry, command, budgetFor(reply));
+    if (command != null && config != null) {
+      List<DeleteTarget> large = LargeDeletes.of(command, batch(), config.minKeys());
+      if (!large.isEmpty()) {
+        if (running != null && !running.acceptsLarge()) {
+          return false;
+        }
+        commit();
+        applyLarge(entry, command, reply, large, running == null ? beginPreview(config) : running);
         return true;
       }
     }
@@ -442,34 +445,45 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  private static ResponseBudget budgetFor(@Nullable Reply<Outcome> reply) {
+  static ResponseBudget budgetFor(@Nullable Reply<Outcome> reply) {
     return reply == null ? ResponseBudget.unwanted() : ResponseBudget.small();
   }
 
-  /**
-   * Publishes a range as deleted, and goes on with a preview. Watchers of the range read the events
-   * of this revision from the engine.
-   *
-   * @return the real delete, not started yet
-   */
-  private BackgroundDelete preview(
-      Entry entry, KeyRange keys, BackgroundDelete.Config config, @Nullable Reply<Outcome> reply) {
-    commit();
-    RangeTombstoneEngine deleted =
-        new RangeTombstoneEngine(engine, keys, entry.index(), entry.term());
+  /** Gives machine and engine to the background thread, and goes on with a preview. */
+  private BackgroundDelete beginPreview(BackgroundDelete.Config config) {
+    RangeTombstoneEngine preview = new RangeTombstoneEngine(engine);
     BackgroundDelete background =
         new BackgroundDelete(
             config,
             step -> loop.execute(() -> guarded(step)),
             fatal,
             machine,
-            deleted,
-            new DeleteResults(reply));
+            preview,
+            new DeleteResults());
     deleting = background;
-    machine = machine.preview(deleted);
-    engine = deleted;
-    publish(keys);
+    meter.deletingInBackground(true);
+    machine = machine.preview(preview);
+    engine = preview;
     return background;
+  }
+
+  /**
+   * Applies a large delete to the preview, as a batch of its own. Watchers of its keys read the
+   * events from the engine.
+   */
+  private void applyLarge(
+      Entry entry,
+      Command command,
+      @Nullable Reply<Outcome> reply,
+      List<DeleteTarget> large,
+      BackgroundDelete background) {
+    // Only the real machine finds out which keys a range had. The end of a lease does not tell.
+    boolean tellsKeys = !large.get(0).isLease();
+    RangeTombstoneEngine.Batch hiding = background.preview().begin(large);
+    begin(hiding);
+    apply(entry, command, tellsKeys ? null : reply);
+    commit(hiding.hiddenChanges());
+    background.addLarge(entry, tellsKeys ? reply : null);
   }
 
   /**
@@ -508,16 +522,21 @@ public final class ApplyDriver implements Applier {
   }
 
   private WriteBatch batch() {
-    WriteBatch open = batch;
-    if (open == null) {
-      open = engine.begin();
-      batch = open;
-      effects.begin(anySinkWantsPrevious());
-    }
+    return batch == null ? begin(engine.begin()) : batch;
+  }
+
+  private WriteBatch begin(WriteBatch open) {
+    batch = open;
+    effects.begin(anySinkWantsPrevious());
     return open;
   }
 
   private void commit() {
+    commit(null);
+  }
+
+  /** Commits the open batch, if there is one. See {@link EventBatch#unlisted}. */
+  private void commit(@Nullable KeyRange unlisted) {
     WriteBatch open = batch;
     if (open == null) {
       return;
@@ -530,16 +549,12 @@ public final class ApplyDriver implements Applier {
     meter.committed(loop.nowNs() - beganNs);
     Check.that(state.appliedIndex() == machine.appliedIndex(), "engine and machine differ (S9)");
     Check.that(state.revision() == machine.revision(), "engine and machine differ (M11)");
-    publish();
+    publish(unlisted);
     release(engine.reclaimedRevision());
     scheduleMaintenance();
   }
 
-  private void publish() {
-    publish(null);
-  }
-
-  private void publish(@Nullable KeyRange deleted) {
+  private void publish(@Nullable KeyRange unlisted) {
     View before = view;
     View now = machine.view(engine);
     Check.that(now.revision() >= before.revision(), "revision fell (M7)");
@@ -548,7 +563,7 @@ public final class ApplyDriver implements Applier {
     if (now.compactRevision() > before.compactRevision()) {
       meter.compactionBegan(now.compactRevision(), loop.nowNs());
     }
-    EventBatch events = new EventBatch(before.revision(), now, effects.takeRevisions(), deleted);
+    EventBatch events = new EventBatch(before.revision(), now, effects.takeRevisions(), unlisted);
     for (EventSink sink : eventSinks) {
       // A hub whose queue is full has marked its watchers unsynced; they will read from the engine.
       boolean ignored = sink.offer(events);
@@ -608,24 +623,21 @@ public final class ApplyDriver implements Applier {
       return;
     }
     try {
+      long beganNs = loop.nowNs();
       step.run();
+      meter.turned(loop.nowNs() - beganNs);
     } catch (Throwable e) {
       stopped = true;
       fatal.fatal("apply", e);
     }
   }
 
-  /** Answers the caller of a large delete, and ends the preview. */
+  /** Answers the callers of large deletes, and ends the preview. */
   private final class DeleteResults implements BackgroundDelete.Listener {
-    private final @Nullable Reply<Outcome> reply;
-
-    DeleteResults(@Nullable Reply<Outcome> reply) {
-      this.reply = reply;
-    }
 
     @Override
-    public void deleted(Outcome outcome, MvccEngine real, long tookNs) {
-      meter.applied(Command.BodyCase.DELETE_RANGE, true, tookNs);
+    public void deleted(
+        Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine real, long tookNs) {
       if (tookNs > slowNs) {
         LOG.info(
             "deleting the keys of revision {} took {} ms in the background",
@@ -647,9 +659,10 @@ public final class ApplyDriver implements Applier {
           "the machine and its preview differ (P25)",
           real.appliedIndex());
       deleting = null;
+      meter.deletingInBackground(false);
       machine = real;
       engine = realEngine;
-      publish();
+      publish(null);
       scheduleMaintenance();
       freezes.forEach(ApplyDriver.this::freeze);
       freezes.clear();

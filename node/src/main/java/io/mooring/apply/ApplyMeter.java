@@ -18,8 +18,10 @@ public final class ApplyMeter {
       new EnumMap<>(Command.BodyCase.class);
   private final LongAdder slow = new LongAdder();
   private final Histogram commitNs = Histogram.doubling(100_000, 20);
+  private final Histogram turnNs = Histogram.doubling(100_000, 20);
   private final Histogram compactionMs = Histogram.doubling(100, 14);
   private volatile long compactionEndedNs = NONE;
+  private volatile boolean deletingInBackground;
   private long compactingTo;
   private long compactionBeganNs;
 
@@ -44,6 +46,27 @@ public final class ApplyMeter {
 
   void committed(long tookNs) {
     commitNs.record(tookNs);
+  }
+
+  void turned(long tookNs) {
+    turnNs.record(tookNs);
+  }
+
+  void deletingInBackground(boolean now) {
+    deletingInBackground = now;
+  }
+
+  /** Returns whether a large delete is running on its own thread. */
+  public boolean deletingInBackground() {
+    return deletingInBackground;
+  }
+
+  /**
+   * Returns for how long the apply thread was busy at a time, in nanoseconds. An entry that arrives
+   * meanwhile waits.
+   */
+  public Histogram turnNs() {
+    return turnNs;
   }
 
   /** A compaction was applied. If one is still running, both are measured as one. */

@@ -3,8 +3,10 @@ package io.mooring.apply;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.base.Check;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Reply;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
@@ -13,19 +15,22 @@ import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.CommandEntry;
 import io.mooring.raft.core.Entry;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes a large range on another thread, so that later entries need not wait for it. A million
+ * Deletes very many keys on another thread, so that later entries need not wait for it. A million
  * keys are one revision and one engine commit, which take seconds.
  *
  * <p>For that time there are two machines. The apply thread goes on with a <em>preview</em>: a copy
- * of the machine over a {@link RangeTombstoneEngine}, which shows the range as deleted at once. The
+ * of the machine over a {@link RangeTombstoneEngine}, which shows the keys as deleted at once. The
  * real machine and its engine move to the background thread. There the machine applies the delete,
- * and then each entry that the preview has applied meanwhile, until it has caught up.
+ * and then each entry that the preview has applied meanwhile, further large deletes included, until
+ * it has caught up.
  *
  * <pre>
  *   apply thread   machine ─┬─ preview: delete, 9, 10, 11, 12, 13 ──────────────┬─ machine: 14 …
@@ -47,6 +52,12 @@ final class BackgroundDelete {
   /** Size of the entries after which the background thread commits. */
   private static final long COMMIT_BYTES = 256 << 10;
 
+  /**
+   * Range tombstones, and large deletes, after which the next large delete waits for the end of the
+   * preview. Otherwise a stream of them would leave the real machine further and further behind.
+   */
+  static final int MAX_DELETES = 16;
+
   /** Estimated heap size of an entry without its data. */
   private static final int ENTRY_BYTES = 100;
 
@@ -55,19 +66,22 @@ final class BackgroundDelete {
    *
    * @param loop a loop whose tasks may block
    * @param minKeys 1 or more
-   * @param maxPreviewBytes heap for the entries after the delete; further ones wait
+   * @param maxPreviewBytes heap for the entries of the preview; further ones wait
    */
   record Config(Loop loop, int minKeys, long maxPreviewBytes) {}
 
   /** Receives the results, on the apply thread. */
   interface Listener {
 
-    /** The engine has committed the delete, and no later entry yet. */
-    void deleted(Outcome outcome, MvccEngine engine, long tookNs);
+    /** The engine has committed a large delete, and no later entry yet. */
+    void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
     /** The machine has caught up. It and its engine belong to the apply thread again. */
     void caughtUp(Machine machine, MvccEngine engine);
   }
+
+  /** An entry that the preview has applied; the reply is null unless it is still to be sent. */
+  private record Pending(Entry entry, boolean large, @Nullable Reply<Outcome> reply) {}
 
   private final Config config;
   private final Executor applyThread;
@@ -79,9 +93,10 @@ final class BackgroundDelete {
   private final Machine machine;
   private final MvccEngine engine;
 
-  /** Entries that the preview has applied, and that the background thread has not got yet. */
-  private List<Entry> behind = new ArrayList<>();
+  /** Entries that the background thread has not got yet. */
+  private final ArrayDeque<Pending> behind = new ArrayDeque<>();
 
+  private int deletes;
   private long entryBytes;
 
   /** The value of {@link #previewBytes} when the current round began. */
@@ -90,7 +105,7 @@ final class BackgroundDelete {
   private boolean lastRound;
 
   /**
-   * Takes over a machine that has not applied the delete yet.
+   * Takes over a machine. The work begins with the first {@link #addLarge}.
    *
    * @param applyThread runs tasks between two batches of the preview
    * @param preview over the machine's engine, which has no open batch
@@ -111,21 +126,13 @@ final class BackgroundDelete {
     this.listener = listener;
   }
 
-  /** Starts to apply the entry with the delete. */
-  void start(Entry entry, Command delete, ResponseBudget budget) {
-    round(
-        () -> {
-          long beganNs = config.loop().nowNs();
-          WriteBatch batch = engine.begin();
-          Outcome outcome =
-              machine.apply(batch, entry.index(), entry.term(), delete, Effects.NONE, budget);
-          machine.commit(batch);
-          long tookNs = config.loop().nowNs() - beganNs;
-          applyThread.execute(() -> listener.deleted(outcome, engine, tookNs));
-          // The next commit waits until the engine has written the large one. An empty commit does
-          // so now, while no entry waits for this thread.
-          machine.commit(engine.begin());
-        });
+  RangeTombstoneEngine preview() {
+    return preview;
+  }
+
+  /** Returns whether the preview may apply a large delete; if not, it waits for the end. */
+  boolean acceptsLarge() {
+    return Math.max(deletes, preview.tombstoneCount()) < MAX_DELETES;
   }
 
   /** Returns whether the preview may apply another entry; if not, the entry waits for the end. */
@@ -133,15 +140,31 @@ final class BackgroundDelete {
     return !lastRound && previewBytes() < config.maxPreviewBytes();
   }
 
-  /** Estimates the heap for all entries since the delete, and with it the work to apply them. */
+  /** Estimates the heap for all entries of the preview, and with it the work to apply them. */
   private long previewBytes() {
     return entryBytes + preview.heapBytes();
   }
 
-  /** Adds an entry that the preview has applied. */
+  /** Adds an entry that the preview has applied and answered. */
   void add(Entry entry) {
-    behind.add(entry);
-    entryBytes += ENTRY_BYTES + entry.data().length;
+    add(new Pending(entry, false, null));
+  }
+
+  /**
+   * Adds a large delete that the preview has applied.
+   *
+   * @param reply for the outcome of the real machine; null if nobody waits for that
+   */
+  void addLarge(Entry entry, @Nullable Reply<Outcome> reply) {
+    add(new Pending(entry, true, reply));
+    if (deletes++ == 0) {
+      nextRound();
+    }
+  }
+
+  private void add(Pending pending) {
+    behind.add(pending);
+    entryBytes += ENTRY_BYTES + pending.entry().data().length;
   }
 
   /** Runs work on the background thread, and then the next round. */
@@ -160,17 +183,46 @@ final class BackgroundDelete {
             });
   }
 
-  /** Rounds get shorter, since the background thread needs to send neither replies nor events. */
+  /**
+   * Starts one large delete, or all entries up to the next one. Such rounds get shorter, since the
+   * background thread needs to send neither replies nor events.
+   */
   private void nextRound() {
-    List<Entry> entries = behind;
-    if (entries.isEmpty()) {
+    if (behind.isEmpty()) {
       listener.caughtUp(machine, engine);
       return;
     }
-    behind = new ArrayList<>();
-    lastRound = previewBytes() - sentBytes <= LAST_ROUND_BYTES;
-    sentBytes = previewBytes();
+    if (behind.element().large()) {
+      Pending large = behind.remove();
+      round(() -> delete(large.entry(), large.reply()));
+      return;
+    }
+    List<Entry> entries = new ArrayList<>();
+    while (!behind.isEmpty() && !behind.element().large()) {
+      entries.add(behind.remove().entry());
+    }
+    if (behind.isEmpty()) {
+      lastRound = previewBytes() - sentBytes <= LAST_ROUND_BYTES;
+      sentBytes = previewBytes();
+    }
     round(() -> applyAgain(entries));
+  }
+
+  /** Background thread. */
+  private void delete(Entry entry, @Nullable Reply<Outcome> reply) {
+    long beganNs = config.loop().nowNs();
+    byte[] data = Check.present(CommandEntry.command(entry), "a delete without a command");
+    ResponseBudget budget = ApplyDriver.budgetFor(reply);
+    WriteBatch batch = engine.begin();
+    Outcome outcome =
+        machine.apply(
+            batch, entry.index(), entry.term(), CommandCodec.decode(data), Effects.NONE, budget);
+    machine.commit(batch);
+    long tookNs = config.loop().nowNs() - beganNs;
+    applyThread.execute(() -> listener.deleted(outcome, reply, engine, tookNs));
+    // The next commit waits until the engine has written the large one. An empty commit does so
+    // now, while no entry waits for this thread.
+    machine.commit(engine.begin());
   }
 
   /** Background thread. The preview has reported outcomes and effects already. */

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param fromRevision exclusive
  * @param view the view published with the batch
  * @param revisions ascending and immutable; empty if the batch changed no keys
- * @param deleted if not null, the batch is the delete of this range and nothing else. It has too
- *     many events to list; they must be read from the engine
+ * @param unlisted null, unless the batch has too many events to list them all. Then this range has
+ *     all changed keys, and their events must be read from the engine
  */
 public record EventBatch(
-    long fromRevision, View view, List<RevisionEvents> revisions, @Nullable KeyRange deleted) {
+    long fromRevision, View view, List<RevisionEvents> revisions, @Nullable KeyRange unlisted) {
 
-  /** Creates a batch that is not the delete of a large range. */
+  /** Creates a batch that lists all its events. */
   public EventBatch(long fromRevision, View view, List<RevisionEvents> revisions) {
     this(fromRevision, view, revisions, null);
   }

@@ -236,8 +236,8 @@ public final class Limits {
   public static final int UNCOMMITTED_BYTES_HEAP_PART = 16;
 
   /**
-   * Minimum number of keys for a {@code DeleteRange} to run in the background. Smaller ones are
-   * left to the apply thread.
+   * Minimum number of keys for a delete, a transaction or the end of a lease to run in the
+   * background. Smaller ones are left to the apply thread.
    */
   public static final int LARGE_DELETE_KEYS = 4_096;
 

@@ -13,8 +13,6 @@ import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
-import io.mooring.machine.mvcc.KeyWriter;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,12 +68,8 @@ final class LeaseStore {
     return null;
   }
 
-  /** Revokes an existing lease, and deletes its keys in key order, all in one revision (P19). */
-  void revoke(
-      WriteBatch batch, KeyWriter writer, long leaseId, List<byte[]> keys, Effects effects) {
-    for (byte[] key : keys) {
-      writer.deleteAttached(key, leaseId);
-    }
+  /** Removes an existing lease, whose keys have been deleted. */
+  void remove(WriteBatch batch, long leaseId, Effects effects) {
     hash.tableDelete(batch, Table.LEASE, LeaseRows.key(leaseId));
     Check.that(leases.remove(leaseId), "revoking an unknown lease", leaseId);
     table = null;

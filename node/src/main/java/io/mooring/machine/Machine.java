@@ -20,7 +20,6 @@ import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
-import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
 import io.mooring.error.EtcdError;
@@ -36,9 +35,7 @@ import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.machine.mvcc.DeferredReads;
-import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyWriter;
-import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.machine.mvcc.Transaction;
 import io.mooring.machine.mvcc.TxnShape;
@@ -101,15 +98,12 @@ public final class Machine {
   }
 
   /**
-   * Returns a second machine that goes on from this one's small tables as if it had applied a
-   * {@link #largeDelete}. It has no state hash. This machine does not change.
-   *
-   * @param deleted the engine of the new machine, right after the delete
+   * Returns a second machine that goes on from this one's state, on another engine with the same
+   * content. It has no state hash. This machine does not change.
    */
-  public Machine preview(RangeTombstoneEngine deleted) {
-    EngineState state = deleted.state();
-    Check.that(state.appliedIndex() == appliedIndex + 1, "entry applied out of step (R26)");
-    Check.that(state.revision() == revision + 1, "engine and machine differ (M11)");
+  public Machine preview(MvccEngine engine) {
+    EngineState state = engine.state();
+    Check.that(state.appliedIndex() == appliedIndex, "engine and machine differ (S9)");
     StateHash unknown = StateHash.unknown();
     return new Machine(
         state,
@@ -248,28 +242,6 @@ public final class Machine {
     };
   }
 
-  /**
-   * Finds out whether the next command is a {@code DeleteRange} that is going to delete many keys.
-   * It changes nothing, and walks at most {@code minKeys} keys.
-   *
-   * @param minKeys 1 or more
-   * @return the range if the command will not be refused and finds that many keys; otherwise null
-   */
-  public @Nullable KeyRange largeDelete(WriteBatch batch, Command command, int minKeys) {
-    DeleteRangeRequest request = command.getDeleteRange();
-    if (request.getRangeEnd().isEmpty() || refusal(batch, command) != null) {
-      return null;
-    }
-    KeyRange keys = KeyRange.of(request.getKey(), request.getRangeEnd());
-    try (VersionCursor cursor = batch.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
-      int found = 0;
-      while (found < minKeys && cursor.next()) {
-        found++;
-      }
-      return found == minKeys ? keys : null;
-    }
-  }
-
   /** Returns why an alarm or the permissions of its caller forbid a command, or null. */
   private @Nullable WireError refusal(WriteBatch batch, Command command) {
     WireError refusal = refusedByAlarm(command);
@@ -379,9 +351,21 @@ public final class Machine {
     if (leases.get(leaseId) == null) {
       return Outcome.refused(revision, EtcdError.LEASE_NOT_FOUND);
     }
+    revoke(batch, leaseId, firstKeys(batch, leaseId), effects);
+    return done(LeaseRevokeResponse.getDefaultInstance());
+  }
+
+  /** Revokes an existing lease, and deletes its keys in key order, all in one revision (P19). */
+  private void revoke(WriteBatch batch, long leaseId, List<byte[]> firstKeys, Effects effects) {
     KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
-    leases.revoke(batch, writer, leaseId, LeaseRows.attachedKeys(batch, leaseId), effects);
-    return finish(writer, LeaseRevokeResponse.getDefaultInstance());
+    writer.deleteAttached(leaseId, firstKeys, firstKeys.size() > MAX_EXPIRED_KEYS);
+    leases.remove(batch, leaseId, effects);
+    revision = writer.revision();
+  }
+
+  /** Returns all keys of a lease, or enough to know that it exceeds {@link #MAX_EXPIRED_KEYS}. */
+  private static List<byte[]> firstKeys(WriteBatch batch, long leaseId) {
+    return LeaseRows.attachedKeys(batch, leaseId, LeaseRows.nothing(), MAX_EXPIRED_KEYS + 1);
   }
 
   /**
@@ -398,14 +382,12 @@ public final class Machine {
       if (lease == null || lease.grantIndex() > request.getAsOf()) {
         continue;
       }
-      List<byte[]> keys = LeaseRows.attachedKeys(batch, leaseId);
+      List<byte[]> keys = firstKeys(batch, leaseId);
       if (deleted > 0 && deleted + keys.size() > MAX_EXPIRED_KEYS) {
         break;
       }
       deleted += keys.size();
-      KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
-      leases.revoke(batch, writer, leaseId, keys, effects);
-      revision = writer.revision();
+      revoke(batch, leaseId, keys, effects);
     }
     return Outcome.done(revision);
   }

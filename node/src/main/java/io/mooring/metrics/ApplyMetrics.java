@@ -53,6 +53,11 @@ public final class ApplyMetrics {
         "Commits to the engine, waiting for a full write-behind included.",
         Registrar.SECONDS,
         meter.commitNs());
+    metrics.histogram(
+        "mooring_apply_turn_duration_seconds",
+        "Turns of the apply thread: entries, commits or maintenance. Later writes wait.",
+        Registrar.SECONDS,
+        meter.turnNs());
     compactions(metrics, meter);
   }
 

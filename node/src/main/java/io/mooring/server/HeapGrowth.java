@@ -7,6 +7,7 @@ import io.mooring.eventloop.ThreadLoop;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -30,11 +31,15 @@ final class HeapGrowth {
   /** These collections take at most one part in so many of the time. */
   private static final int TIME_PART = 200;
 
+  /** A large delete keeps a row for each key alive, until the store has merged them all. */
+  private static final long AFTER_DELETE_NS = TimeUnit.MINUTES.toNanos(1);
+
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   private static final int FIRST_JAVA_RELEASE = 25;
 
   private final LongSupplier usedBytes;
+  private final BooleanSupplier deleting;
   private final Runnable collect;
   private final LongSupplier clockNs;
   private long liveBytes;
@@ -44,9 +49,12 @@ final class HeapGrowth {
    * Creates the limit for one heap.
    *
    * @param usedBytes of the old generation, garbage included
+   * @param deleting whether a large delete is running
    * @param collect runs a full collection
    */
-  HeapGrowth(LongSupplier usedBytes, Runnable collect, LongSupplier clockNs) {
+  HeapGrowth(
+      LongSupplier usedBytes, BooleanSupplier deleting, Runnable collect, LongSupplier clockNs) {
+    this.deleting = deleting;
     this.usedBytes = usedBytes;
     this.collect = collect;
     this.clockNs = clockNs;
@@ -54,19 +62,19 @@ final class HeapGrowth {
   }
 
   /** Watches the heap of this process until its end, if its collector needs that. */
-  static void limit(FatalHandler fatal) {
+  static void limit(BooleanSupplier deleting, FatalHandler fatal) {
     if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
       // The thread also looks for the pool: loading the management classes would delay a start.
       Loop loop = new ThreadLoop("heap-growth", fatal);
-      loop.execute(() -> watch(loop));
+      loop.execute(() -> watch(loop, deleting));
     }
   }
 
-  private static void watch(Loop loop) {
+  private static void watch(Loop loop, BooleanSupplier deleting) {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("PS Old Gen")) {
         HeapGrowth growth =
-            new HeapGrowth(() -> pool.getUsage().getUsed(), System::gc, loop::nowNs);
+            new HeapGrowth(() -> pool.getUsage().getUsed(), deleting, System::gc, loop::nowNs);
         new Periodic(loop, CHECK_INTERVAL_NS, growth::check).start();
       }
     }
@@ -77,6 +85,9 @@ final class HeapGrowth {
     long used = usedBytes.getAsLong();
     liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself
     long beganNs = clockNs.getAsLong();
+    if (deleting.getAsBoolean()) {
+      notBeforeNs = beganNs + AFTER_DELETE_NS;
+    }
     boolean large = liveBytes > MAX_LIVE_BYTES || used > MAX_USED_BYTES;
     if (large || used - liveBytes < GROWTH_BYTES || beganNs - notBeforeNs < 0) {
       return;

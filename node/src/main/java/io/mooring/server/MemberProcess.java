@@ -83,7 +83,8 @@ final class MemberProcess {
     if (!log.isInfoEnabled() || !config.logs().outputs().contains("stderr")) {
       terminal.println(ready);
     }
-    HeapGrowth.limit(this::fatal);
+    HeapGrowth.limit(
+        Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
   }
 
   /**

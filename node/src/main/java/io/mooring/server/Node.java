@@ -129,6 +129,11 @@ public final class Node implements AutoCloseable {
    * Transfers leadership to the connected voter with the longest log, so that the others need not
    * wait for an election timeout. Like etcd, the member stops even if this fails.
    */
+  /** Returns whether the member is deleting very many keys. */
+  boolean deletesInBackground() {
+    return core.apply().meter().deletingInBackground();
+  }
+
   private void transferLeadership() {
     RaftDriver raft = core.raft();
     long memberId = core.info().memberId();

@@ -217,6 +217,9 @@ public final class WatchHub implements EventSink {
       if (backlogPosition == 0 && batch.fromRevision() > revision) {
         skipTo(batch.view().revision());
       }
+      if (batch.unlisted() != null) {
+        skipTo(batch.view().revision(), batch.unlisted());
+      }
       if (backlogPosition < batch.revisions().size()) {
         RevisionEvents next = batch.revisions().get(backlogPosition++);
         if (next.revision() > revision) {
@@ -226,7 +229,7 @@ public final class WatchHub implements EventSink {
         }
       }
       if (backlogPosition == batch.revisions().size()) {
-        skipTo(batch.view().revision(), batch.deleted());
+        skipTo(batch.view().revision());
         countDequeued(batch);
         backlog.removeFirst();
         backlogPosition = 0;

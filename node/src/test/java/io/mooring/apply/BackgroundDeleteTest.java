@@ -7,11 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Version;
 import io.mooring.api.testing.Covers;
 import io.mooring.error.EtcdError;
 import io.mooring.machine.Commands;
@@ -26,7 +32,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes on during the delete of a large range, and what waits. The background thread hangs. */
+/**
+ * What goes on during the delete of very many keys, and what waits. The background thread hangs.
+ */
 @Covers("O10")
 class BackgroundDeleteTest {
 
@@ -115,24 +123,97 @@ class BackgroundDeleteTest {
     fixture.add(Command.newBuilder().setAlarm(alarm).build());
     Future<Outcome> delete = fixture.add(deletePrefix("a/"));
     fixture.run();
-    assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
     assertThat(keysInView()).isEqualTo(2 * KEYS);
+    finish();
+    assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
   }
 
   @Test
-  void aSecondLargeDeleteWaitsWithAllThatFollowsIt() {
+  void aSecondLargeDeleteHoldsUpNoWrite() {
     fixture.add(deletePrefix("a/"));
     Future<Outcome> second = fixture.add(deletePrefix("b/"));
     fixture.run();
     Future<Outcome> put = fixture.add(put("b/1", "new"));
     fixture.run();
-    assertThat(put.isComplete()).isFalse();
+    assertThat(put.result().revision()).isEqualTo(FILLED + 3);
+    assertThat(keysInView()).isEqualTo(1);
 
     finish();
 
     assertThat(deleted(second)).isEqualTo(KEYS);
-    assertThat(put.result().revision()).isEqualTo(FILLED + 3);
     assertThat(keysInView()).isEqualTo(1);
+  }
+
+  @Test
+  @Covers("R28")
+  void writesWaitBehindTooManyLargeDeletes() {
+    for (int i = 0; i < BackgroundDelete.MAX_DELETES; i++) {
+      fixture.add(deletePrefix("a/"));
+      for (int key = 0; key < KEYS; key++) {
+        fixture.add(put("a/" + key, "again"));
+      }
+    }
+    Future<Outcome> before = fixture.add(put("c", "v"));
+    Future<Outcome> last = fixture.add(deletePrefix("a/"));
+    Future<Outcome> after = fixture.add(put("d", "v"));
+    fixture.run();
+    assertThat(before.isComplete()).isTrue();
+    assertThat(after.isComplete()).isFalse();
+
+    finish();
+
+    assertThat(deleted(last)).isEqualTo(KEYS);
+    assertThat(after.result().revision()).isEqualTo(before.result().revision() + 2);
+  }
+
+  @Test
+  void aTransactionThatDeletesManyKeysHoldsUpNoWrite() {
+    TxnRequest.Builder both =
+        TxnRequest.newBuilder()
+            .addSuccess(
+                RequestOp.newBuilder().setRequestDeleteRange(deletePrefix("a/").getDeleteRange()))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put("c", "v").getPut()));
+    Future<Outcome> txn = fixture.add(Command.newBuilder().setTxn(both).build());
+    Future<Outcome> put = fixture.add(put("d", "v"));
+    fixture.run();
+    assertThat(txn.isComplete()).isFalse();
+    assertThat(put.result().revision()).isEqualTo(FILLED + 2);
+    try (Snapshot snapshot = fixture.driver.view().engine().snapshot()) {
+      Version written = snapshot.get(new byte[] {'c'}, FILLED + 1, false);
+      assertThat(Objects.requireNonNull(written).modSub()).isEqualTo(KEYS);
+    }
+
+    finish();
+
+    TxnResponse reply = (TxnResponse) Objects.requireNonNull(txn.result().response());
+    assertThat(reply.getResponses(0).getResponseDeleteRange().getDeleted()).isEqualTo(KEYS);
+  }
+
+  @Test
+  void leasesWithManyKeysEndAtOnce() {
+    for (int lease = 1; lease <= 2; lease++) {
+      fixture.add(Commands.grant(lease, 60));
+      for (int i = 0; i < KEYS; i++) {
+        fixture.add(put("c/" + i + "/" + lease, new byte[1], lease));
+      }
+    }
+    Future<Outcome> revoke =
+        fixture.add(
+            Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1)).build());
+    fixture.run();
+    assertThat(revoke.result().refusal()).isNull();
+    assertThat(keysInView()).isEqualTo(3 * KEYS);
+    ExpireLeases.Builder second =
+        ExpireLeases.newBuilder().setTerm(1).setAsOf(Long.MAX_VALUE).addIds(2);
+    Future<Outcome> expiry = fixture.add(Command.newBuilder().setExpireLeases(second).build());
+    fixture.run();
+    assertThat(expiry.result().revision()).isEqualTo(revoke.result().revision() + 1);
+    assertThat(keysInView()).isEqualTo(2 * KEYS);
+    assertThat(fixture.engine.state().keyCount()).isEqualTo(4 * KEYS);
+
+    finish();
+
+    assertThat(fixture.engine.state().keyCount()).isEqualTo(2 * KEYS);
   }
 
   @Test

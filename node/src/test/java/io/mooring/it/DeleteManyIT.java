@@ -8,6 +8,10 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -45,7 +49,7 @@ class DeleteManyIT {
         RawClient client = new RawClient(node.clientPort(), 60_000);
         RawClient other = new RawClient(node.clientPort())) {
       for (int i = 0; i < KEYS; i += OPS) {
-        call(client, "Txn", puts(i), TxnResponse.getDefaultInstance());
+        call(client, "Txn", puts(i, 0), TxnResponse.getDefaultInstance());
       }
       DeleteRangeRequest all = DeleteRangeRequest.newBuilder().setKey(FROM).setRangeEnd(TO).build();
       CompletableFuture<DeleteRangeResponse> delete =
@@ -69,6 +73,49 @@ class DeleteManyIT {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("io.mooring.it.TestNode#engines")
+  @Covers("O10")
+  void aTransactionAndARevokeDeleteInTheBackgroundToo(String engine) {
+    try (TestNode node = TestNode.start(directory.resolve(engine), engine);
+        RawClient client = new RawClient(node.clientPort(), 60_000);
+        RawClient other = new RawClient(node.clientPort(), 60_000)) {
+      LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build();
+      client.call("etcdserverpb.Lease/LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance());
+      for (int i = 0; i < KEYS; i += OPS) {
+        call(client, "Txn", puts(i, 7), TxnResponse.getDefaultInstance());
+      }
+      DeleteRangeRequest.Builder half =
+          DeleteRangeRequest.newBuilder().setKey(FROM).setRangeEnd(key(KEYS / 2));
+      TxnRequest request =
+          TxnRequest.newBuilder()
+              .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(half))
+              .build();
+      CompletableFuture<TxnResponse> txn =
+          CompletableFuture.supplyAsync(
+              () -> call(client, "Txn", request, TxnResponse.getDefaultInstance()));
+      long revision = writeUntil(other, txn);
+      assertThat(txn.join().getResponses(0).getResponseDeleteRange().getDeleted())
+          .isEqualTo(KEYS / 2);
+      assertThat(revision).isGreaterThan(txn.join().getHeader().getRevision());
+      assertThat(count(client)).isEqualTo(KEYS / 2);
+
+      LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(7).build();
+      client
+          .call("etcdserverpb.Lease/LeaseRevoke", revoke, LeaseRevokeResponse.getDefaultInstance())
+          .value();
+      assertThat(count(client)).isZero();
+    }
+    try (TestNode node = TestNode.start(directory.resolve(engine), engine);
+        RawClient client = new RawClient(node.clientPort(), 60_000)) {
+      assertThat(count(client)).isZero();
+    }
+  }
+
+  private static ByteString key(int number) {
+    return ByteString.copyFromUtf8(String.format("k%08d", number));
+  }
+
   private static <R extends Message> R call(
       RawClient client, String method, Message request, R reply) {
     return client.call("etcdserverpb.KV/" + method, request, reply).value();
@@ -80,14 +127,15 @@ class DeleteManyIT {
     return call(client, "Range", count, RangeResponse.getDefaultInstance()).getCount();
   }
 
-  private static TxnRequest puts(int from) {
+  private static TxnRequest puts(int from, long leaseId) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = from; i < from + OPS; i++) {
       txn.addSuccess(
           RequestOp.newBuilder()
               .setRequestPut(
                   PutRequest.newBuilder()
-                      .setKey(ByteString.copyFromUtf8(String.format("k%08d", i)))
+                      .setKey(key(i))
+                      .setLease(leaseId)
                       .setValue(ByteString.copyFromUtf8("value"))));
     }
     return txn.build();

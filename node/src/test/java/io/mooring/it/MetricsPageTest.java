@@ -87,6 +87,7 @@ class MetricsPageTest {
           "grpc_server_handled_total",
           "grpc_server_handling_seconds",
           "process_cpu_seconds_total",
+          "mooring_apply_turn_duration_seconds",
           "mooring_engine_commit_duration_seconds",
           "mooring_loop_delay_seconds");
 

@@ -16,6 +16,7 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
+import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
@@ -46,7 +47,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Covers({"O10", "P25", "L1"})
 class PreviewTest {
 
-  private static final int COMMANDS = 1_500;
+  private static final int COMMANDS = 2_500;
   private static final byte[] FIRST_KEY = {0};
 
   @TempDir Path directory;
@@ -69,15 +70,12 @@ class PreviewTest {
             new MachineFixture(Files.createDirectory(directory.resolve("b")), provider)) {
       while (plain.machine.appliedIndex() < COMMANDS) {
         Command command = next(commands, plain);
-        WriteBatch probe = real.engine.begin();
-        KeyRange keys = real.machine.largeDelete(probe, command, 1);
-        probe.discard();
-        plain.apply(command);
-        if (keys == null) {
+        if (large(command, real.engine).isEmpty()) {
+          plain.apply(command);
           real.apply(command);
         } else {
           previews++;
-          preview(commands, command, keys, plain, real);
+          preview(commands, command, plain, real);
         }
         assertThat(real.machine.stateHash()).isEqualTo(plain.machine.stateHash());
       }
@@ -85,20 +83,27 @@ class PreviewTest {
     assertThat(previews).isGreaterThan(10);
   }
 
+  private static List<DeleteTarget> large(Command command, MvccEngine engine) {
+    try (Snapshot newest = engine.snapshot()) {
+      return LargeDeletes.of(command, newest, 1);
+    }
+  }
+
   /** Goes on with a preview, which the real machine follows at random until it has caught up. */
   private static void preview(
-      RandomCommands commands,
-      Command delete,
-      KeyRange keys,
-      MachineFixture plain,
-      MachineFixture real) {
-    RangeTombstoneEngine engine =
-        new RangeTombstoneEngine(real.engine, keys, plain.machine.appliedIndex(), plain.term);
+      RandomCommands commands, Command delete, MachineFixture plain, MachineFixture real) {
+    RangeTombstoneEngine engine = new RangeTombstoneEngine(real.engine);
     Machine preview = real.machine.preview(engine);
+    hide(delete, preview, engine, plain);
     ArrayDeque<Command> behind = new ArrayDeque<>(List.of(delete));
     SplittableRandom random = commands.random();
-    for (int batches = random.nextInt(12); batches > 0; batches--) {
+    for (int batches = random.nextInt(20); batches > 0; batches--) {
       compareReads(commands, engine, plain.engine);
+      for (int i = random.nextInt(3); i > 0; i--) {
+        Command command = next(commands, plain);
+        hide(command, preview, engine, plain);
+        behind.add(command);
+      }
       WriteBatch batch = engine.begin();
       for (int i = random.nextInt(4); i >= 0; i--) {
         Command command = next(commands, plain);
@@ -109,7 +114,7 @@ class PreviewTest {
         behind.add(command);
       }
       preview.commit(batch);
-      while (!behind.isEmpty() && random.nextInt(3) == 0) {
+      while (!behind.isEmpty() && random.nextInt(5) < 3) {
         real.apply(behind.remove());
         real.engine.maintain();
       }
@@ -120,6 +125,31 @@ class PreviewTest {
     }
     compareReads(commands, engine, plain.engine);
     assertThat(engine.stats().openSnapshots()).isZero();
+  }
+
+  /** Applies a command with a range tombstone for each of its ranges and leases. */
+  private static void hide(
+      Command command, Machine preview, RangeTombstoneEngine engine, MachineFixture plain) {
+    long revision = preview.revision();
+    RangeTombstoneEngine.Batch batch = engine.begin(large(command, engine));
+    long index = preview.appliedIndex() + 1;
+    Outcome outcome =
+        preview.apply(batch, index, 1, command, Effects.NONE, ResponseBudget.unwanted());
+    preview.commit(batch);
+    Outcome expected = plain.apply(command);
+    assertThat(outcome.revision())
+        .as("entry %d: %s", index, command)
+        .isEqualTo(expected.revision());
+    assertThat(outcome.refusal()).isEqualTo(expected.refusal());
+    KeyRange unlisted = batch.hiddenChanges();
+    if (unlisted != null) {
+      try (Snapshot after = plain.engine.snapshot();
+          ChangeCursor changes = after.changes(revision + 1, expected.revision())) {
+        while (changes.next()) {
+          assertThat(unlisted.contains(ByteString.copyFrom(changes.key()).toByteArray())).isTrue();
+        }
+      }
+    }
   }
 
   private static Command next(RandomCommands commands, MachineFixture plain) {

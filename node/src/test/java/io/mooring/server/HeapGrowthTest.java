@@ -12,9 +12,11 @@ class HeapGrowthTest {
   private long garbageMib;
   private long nowMs;
   private int collections;
+  private boolean deleting;
   private final HeapGrowth growth =
       new HeapGrowth(
           () -> (liveMib + garbageMib) << 20,
+          () -> deleting,
           this::collect,
           () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
 
@@ -51,6 +53,22 @@ class HeapGrowthTest {
     liveMib = 4_000;
     run(1_000, 1);
     assertThat(collections).isZero();
+  }
+
+  /** Collecting the rows of a million deleted keys stopped a member for 460 ms. */
+  @Test
+  void theRowsOfALargeDeleteAreNotCollectedWhileTheyLive() {
+    deleting = true;
+    liveMib = 250;
+    run(3, 0);
+    deleting = false;
+    run(30, 0);
+    assertThat(collections).isZero();
+
+    liveMib = 20;
+    garbageMib = 230;
+    run(60, 0);
+    assertThat(collections).isOne();
   }
 
   @Test

@@ -104,7 +104,9 @@ class WatchStormTest {
           for (String prefix : List.of("", "a/b", "a0", "b")) {
             create(session, KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)), 0);
           }
-          View after = View.of(new RangeTombstoneEngine(world.engine, deleted, 1, 1));
+          RangeTombstoneEngine preview = new RangeTombstoneEngine(world.engine);
+          preview.begin().commit(1, 1, 2, -1);
+          View after = View.of(preview);
           assertThat(world.hub.offer(new EventBatch(1, after, List.of(), deleted))).isTrue();
         });
     world.sim.runReady();

@@ -67,18 +67,39 @@ public final class LeaseRows {
     return NOTHING;
   }
 
+  /** Returns the lease id in the key of an {@link #attachment}. */
+  public static long attachedLease(byte[] attachment) {
+    return ByteBuffer.wrap(attachment).getLong() ^ Long.MIN_VALUE;
+  }
+
   /** Returns the keys attached to a lease, in key order. */
   public static List<byte[]> attachedKeys(VersionReader reader, long leaseId) {
+    return attachedKeys(reader, leaseId, NOTHING, Integer.MAX_VALUE);
+  }
+
+  /** Returns at most {@code limit} of these keys, from a key on, inclusive. */
+  public static List<byte[]> attachedKeys(
+      VersionReader reader, long leaseId, byte[] from, int limit) {
     List<byte[]> keys = new ArrayList<>();
-    try (TableCursor rows = reader.tableScan(Table.LEASE_KEY, key(leaseId), end(leaseId))) {
-      while (rows.next()) {
+    try (TableCursor rows = attachments(reader, leaseId, from, null)) {
+      while (keys.size() < limit && rows.next()) {
         keys.add(attachedKey(rows.key()));
       }
     }
     return keys;
   }
 
-  private static byte @Nullable [] end(long leaseId) {
+  /** Opens the attachments of a lease for a range of user keys; its end is null if it has none. */
+  public static TableCursor attachments(
+      VersionReader reader, long leaseId, byte[] from, byte @Nullable [] to) {
+    return reader.tableScan(Table.LEASE_KEY, attachment(leaseId, from), end(leaseId, to));
+  }
+
+  /** Returns where the attachments of a lease below a user key end; null is no end in both. */
+  public static byte @Nullable [] end(long leaseId, byte @Nullable [] userKey) {
+    if (userKey != null) {
+      return attachment(leaseId, userKey);
+    }
     return leaseId == Long.MAX_VALUE ? null : key(leaseId + 1);
   }
 }

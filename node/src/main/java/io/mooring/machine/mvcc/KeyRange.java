@@ -68,6 +68,18 @@ public record KeyRange(byte[] from, byte @Nullable [] to, boolean point) {
     return contains(other.from) || other.contains(from);
   }
 
+  /** Returns the smallest range that contains two ranges that are not empty. */
+  KeyRange span(KeyRange other) {
+    return new KeyRange(
+        Arrays.compareUnsigned(from, other.from) <= 0 ? from : other.from,
+        compareEnds(end(), other.end()) >= 0 ? end() : other.end(),
+        false);
+  }
+
+  private byte @Nullable [] end() {
+    return point ? successor(from) : to;
+  }
+
   /** Compares the ends of two ranges; null is no end, and the highest. */
   public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
     if (a == null || b == null) {

@@ -19,6 +19,7 @@ import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,12 @@ public final class KeyWriter {
   private final long baseRevision;
   private @Nullable DeferredReads deferred;
   private int nextSub;
+
+  /**
+   * Counts the keys of the last operation, if that wrote a range tombstone. They have taken one sub
+   * revision so far; the true number is only needed if another change follows.
+   */
+  private @Nullable LongSupplier hiddenKeys;
 
   /**
    * Begins a revision.
@@ -129,12 +136,18 @@ public final class KeyWriter {
    * at a time.
    *
    * @param budget limits reading the previous values; the rest of the reply needs no reads
-   * @return the reply without its header; null if the previous values are still to be read
+   * @return the reply without its header; null if the previous values are still to be read. It is
+   *     empty if a {@link RangeTombstoneEngine} has hidden the keys
    */
   public @Nullable DeleteRangeResponse deleteRange(
       DeleteRangeRequest request, ResponseBudget budget) {
     DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
     KeyRange keys = KeyRange.of(request.getKey(), request.getRangeEnd());
+    if (!keys.point()
+        && batch instanceof RangeTombstoneEngine.Batch preview
+        && hide(preview, preview.largeRange(keys))) {
+      return response.build();
+    }
     KeyRange rest = keys;
     boolean prevKv = request.getPrevKv() && budget.wanted();
     boolean prevKvNow = prevKv && budget.available();
@@ -164,11 +177,44 @@ public final class KeyWriter {
     return prevKv && !prevKvNow && deleted > 0 ? null : response.setDeleted(deleted).build();
   }
 
-  /** Deletes a key that is attached to a lease which is being revoked. */
-  public void deleteAttached(byte[] key, long leaseId) {
-    Version deleted = batch.latest(key, sink.wantsPrevious());
-    Check.that(deleted != null && deleted.leaseId() == leaseId, "lease row without its key (L1)");
-    delete(Check.present(deleted, "an attached key is missing"));
+  /**
+   * Deletes the keys of a lease that is being revoked, in key order.
+   *
+   * @param first its first keys
+   * @param more whether it may have further ones
+   */
+  public void deleteAttached(long leaseId, List<byte[]> first, boolean more) {
+    if (batch instanceof RangeTombstoneEngine.Batch preview
+        && hide(preview, preview.largeLease(leaseId))) {
+      return;
+    }
+    List<byte[]> page = first;
+    while (!page.isEmpty()) {
+      for (byte[] key : page) {
+        Version deleted = batch.latest(key, sink.wantsPrevious());
+        Check.that(
+            deleted != null && deleted.leaseId() == leaseId, "lease row without its key (L1)");
+        delete(Check.present(deleted, "an attached key is missing"));
+      }
+      byte[] next = KeyRange.successor(page.get(page.size() - 1));
+      page = more ? LeaseRows.attachedKeys(batch, leaseId, next, PAGE_KEYS) : List.of();
+    }
+  }
+
+  /** Writes a range tombstone, if there is a target; returns whether there is. */
+  private boolean hide(RangeTombstoneEngine.Batch preview, @Nullable DeleteTarget target) {
+    if (target != null) {
+      hiddenKeys = preview.hide(nextRevision(), target);
+    }
+    return target != null;
+  }
+
+  private Revision nextRevision() {
+    if (hiddenKeys != null) {
+      nextSub += Math.toIntExact(hiddenKeys.getAsLong() - 1);
+      hiddenKeys = null;
+    }
+    return new Revision(baseRevision + 1, nextSub++);
   }
 
   private void write(byte[] key, @Nullable Version previous, ByteString value, long leaseId) {
@@ -181,7 +227,7 @@ public final class KeyWriter {
     byte[] payload = KeyValueCodec.encode(key, create, main, version, value, leaseId);
     attach(key, previous == null ? 0 : previous.leaseId(), leaseId);
     byte[] before = previous == null ? null : previousPayload(previous);
-    Revision at = new Revision(main, nextSub++);
+    Revision at = nextRevision();
     batch.put(at, key, create, version, leaseId, payload);
     Version written = new Version(key, create, main, at.sub(), version, leaseId, payload);
     if (deferred != null) {
@@ -194,7 +240,7 @@ public final class KeyWriter {
   private void delete(Version deleted) {
     attach(deleted.key(), deleted.leaseId(), 0);
     byte[] before = previousPayload(deleted);
-    Revision at = new Revision(baseRevision + 1, nextSub++);
+    Revision at = nextRevision();
     batch.delete(at, deleted.key());
     hash.delete(deleted, at);
     sink.delete(baseRevision + 1, deleted.key(), before, sink.wantsPrevious());

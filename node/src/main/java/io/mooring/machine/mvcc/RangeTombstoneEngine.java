@@ -8,19 +8,23 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
-import io.mooring.base.Check;
 import io.mooring.machine.mvcc.RangeTombstoneReader.Change;
 import io.mooring.machine.mvcc.RangeTombstoneReader.TableRow;
-import io.mooring.machine.mvcc.RangeTombstoneReader.Tombstone;
+import io.mooring.machine.mvcc.RangeTombstones.Tombstone;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Shows an engine as it will be after the delete of a large range, while another thread still
- * deletes the keys one by one. A range tombstone hides them, and later commits stay on the heap.
+ * Shows an engine as it will be after a large delete, while another thread still deletes the keys
+ * one by one. A range tombstone hides them, and all other changes stay on the heap.
  *
  * <pre>
  *   revision       … 7 | 8                | 9  10  11
@@ -32,41 +36,35 @@ import io.mooring.machine.mvcc.RangeTombstoneReader.Tombstone;
  * engine only passes calls on, so views that still refer to it stay usable. Nothing here is stored:
  * after a crash the log brings the base engine forward as usual.
  *
- * <p>The number of keys and bytes in {@link #state} is that of the moment before the delete.
+ * <p>The number of keys and bytes in {@link #state} is that of the moment before the first delete.
  */
 public final class RangeTombstoneEngine implements MvccEngine {
 
   /** Estimated heap size of a change or a table row without its key and value. */
   private static final int ROW_BYTES = 200;
 
-  /** Everything that was committed after the delete. Immutable. */
+  /** Everything that was committed to this engine. Immutable. */
   private record Root(
       EngineState state,
+      RangeTombstones tombstones,
       PersistentTree<Change> newest,
       ChangeWindow<Change> history,
       PersistentTree<TableRow> tables) {}
 
   private final MvccEngine base;
-  private final Tombstone tombstone;
   private volatile Root root;
   private long heapBytes;
 
   /**
-   * Deletes a range as the next revision of an engine. The caller goes on to write the same delete
-   * to that engine, and after it each commit of this one; never the other way round.
-   *
-   * @param keys a range with at least one key, so that the delete takes a revision
-   * @param index log index of the delete
-   * @param term term of that entry
+   * Begins with the content of an engine that has no open batch. The caller goes on to repeat each
+   * commit of this engine in that one; never the other way round.
    */
-  public RangeTombstoneEngine(MvccEngine base, KeyRange keys, long index, long term) {
-    Check.that(!keys.point(), "a range tombstone for a single key");
-    EngineState before = base.state();
+  public RangeTombstoneEngine(MvccEngine base) {
     this.base = base;
-    tombstone = new Tombstone(keys, before.revision() + 1);
     root =
         new Root(
-            stateAfter(before, index, term, tombstone.revision(), before.compactRevision()),
+            base.state(),
+            RangeTombstones.NONE,
             PersistentTree.empty(),
             ChangeWindow.empty(),
             PersistentTree.empty());
@@ -83,9 +81,14 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return base;
   }
 
-  /** Returns the estimated heap size of all changes since the delete. Apply thread. */
+  /** Returns the estimated heap size of all changes. Apply thread. */
   public long heapBytes() {
     return heapBytes;
+  }
+
+  /** Returns the number of range tombstones; each makes reads a little slower. */
+  public int tombstoneCount() {
+    return root.tombstones().all().size();
   }
 
   @Override
@@ -97,7 +100,12 @@ public final class RangeTombstoneEngine implements MvccEngine {
 
   @Override
   public WriteBatch begin() {
-    return new Batch(base.snapshot(), root);
+    return begin(List.of());
+  }
+
+  /** Begins a batch in which a {@link KeyWriter} deletes some targets by a range tombstone each. */
+  public Batch begin(List<DeleteTarget> large) {
+    return new Batch(base.snapshot(), root, large);
   }
 
   @Override
@@ -114,11 +122,17 @@ public final class RangeTombstoneEngine implements MvccEngine {
     if (atRevision <= storedRevision) {
       return base.peek(key, atRevision);
     }
-    Change change = Change.at(root.newest().get(key), atRevision);
+    Root seen = root;
+    Revision before = RangeTombstoneReader.endOf(atRevision);
+    Change change = Change.last(seen.newest().get(key), storedRevision, before);
     if (change != null) {
-      return change.tombstone() ? Peek.ABSENT : new Peek(true, change.whole);
+      return change.isAlive(seen.tombstones(), before) ? new Peek(true, change.whole) : Peek.ABSENT;
     }
-    return tombstone.keys().contains(key) ? Peek.ABSENT : base.peek(key, storedRevision);
+    Peek stored = base.peek(key, storedRevision);
+    Version version = stored.version();
+    RangeTombstones later =
+        seen.tombstones().between(RangeTombstoneReader.endOf(storedRevision), before);
+    return later.hide(key, version == null ? 0 : version.leaseId()) ? Peek.ABSENT : stored;
   }
 
   /** Does nothing: the maintenance of the base engine belongs to the thread that writes to it. */
@@ -179,7 +193,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     private final Root seen;
 
     Frozen(Snapshot stored, Root seen) {
-      super(stored, tombstone);
+      super(stored);
       this.stored = stored;
       this.seen = seen;
     }
@@ -187,6 +201,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
     @Override
     public EngineState state() {
       return seen.state();
+    }
+
+    @Override
+    RangeTombstones tombstones() {
+      return seen.tombstones();
     }
 
     @Override
@@ -211,17 +230,67 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   /** Reads one root with the changes of the batch. */
-  private final class Batch extends Frozen implements WriteBatch {
+  public final class Batch extends Frozen implements WriteBatch {
+    private final List<DeleteTarget> large;
     private final TreeEditor<Change> newest;
     private final ChangeWindow.Appender<Change> history;
     private final TreeEditor<TableRow> tables;
+    private RangeTombstones tombstones;
+    private @Nullable KeyRange changed;
+    private boolean hid;
     private boolean open = true;
 
-    Batch(Snapshot stored, Root seen) {
+    private Batch(Snapshot stored, Root seen, List<DeleteTarget> large) {
       super(stored, seen);
+      this.large = large;
+      tombstones = seen.tombstones();
       newest = seen.newest().edit();
       history = new ChangeWindow.Appender<>(seen.history());
       tables = seen.tables().edit();
+    }
+
+    /** Returns the target for a range if that is one of the large ones and has a key, or null. */
+    @Nullable DeleteTarget largeRange(KeyRange keys) {
+      for (DeleteTarget target : large) {
+        KeyRange range = target.range();
+        if (Arrays.equals(range.from(), keys.from()) && Arrays.equals(range.to(), keys.to())) {
+          try (VersionCursor first = range(keys.from(), keys.to(), Long.MAX_VALUE)) {
+            return first.next() ? target : null;
+          }
+        }
+      }
+      return null;
+    }
+
+    /** Returns the target for a lease if that is one of the large ones, or null. */
+    @Nullable DeleteTarget largeLease(long leaseId) {
+      return large.stream().filter(target -> target.leaseId() == leaseId).findAny().orElse(null);
+    }
+
+    /**
+     * Deletes at least one key by a range tombstone.
+     *
+     * @return counts the keys that were in the target's range; valid while the batch is open
+     */
+    LongSupplier hide(Revision at, DeleteTarget target) {
+      tombstones = tombstones.with(new Tombstone(target, at));
+      hid = true;
+      include(target.range());
+      return () -> count(target.range(), at);
+    }
+
+    private void include(KeyRange keys) {
+      changed = changed == null ? keys : changed.span(keys);
+    }
+
+    /** Returns a range with all keys that the batch changes; null if it has no range tombstone. */
+    public @Nullable KeyRange hiddenChanges() {
+      return hid ? changed : null;
+    }
+
+    @Override
+    RangeTombstones tombstones() {
+      return tombstones;
     }
 
     @Override
@@ -255,18 +324,21 @@ public final class RangeTombstoneEngine implements MvccEngine {
       Change change = new Change(version, newest.get(version.key()));
       newest.put(version.key(), change);
       history.add(change);
+      if (!large.isEmpty()) {
+        include(new KeyRange(version.key(), null, true));
+      }
       heapBytes += ROW_BYTES + version.key().length;
     }
 
     @Override
     public void tablePut(Table table, byte[] key, byte[] value) {
-      add(table, new TableRow(key, value));
+      add(table, new TableRow(key, value, tombstones.all().size()));
       heapBytes += value.length;
     }
 
     @Override
     public void tableDelete(Table table, byte[] key) {
-      add(table, new TableRow(key, null));
+      add(table, new TableRow(key, null, tombstones.all().size()));
     }
 
     private void add(Table table, TableRow row) {
@@ -283,7 +355,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
     @Override
     public EngineState commit(long index, long term, long revision, long compactRevision) {
       EngineState state = stateAfter(state(), index, term, revision, compactRevision);
-      root = new Root(state, newest.freeze(), history.window(), tables.freeze());
+      root = new Root(state, tombstones, newest.freeze(), history.window(), tables.freeze());
       open = false;
       close();
       return state;

@@ -13,37 +13,30 @@ import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.base.Check;
 import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.RangeTombstones.Tombstone;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.ArrayDeque;
 import java.util.Iterator;
-import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The reads of a {@link RangeTombstoneEngine}. The base engine answers for the revisions that it
- * has. For a later one, the first of these that knows a key decides:
+ * has. For a later one, a key has its last change on the heap, or else its version in the base
+ * engine; in both cases unless a later range tombstone hides it.
  *
- * <ol>
- *   <li>the changes on the heap, which are all changes after the delete;
- *   <li>the range tombstone;
- *   <li>the newest version in the base engine.
- * </ol>
- *
- * <p>No read of keys walks the deleted range. One thread at a time.
+ * <p>No read walks a deleted range. The keys of a revoked lease lie between others, so a range
+ * walks past them. One thread at a time.
  */
 abstract class RangeTombstoneReader implements VersionReader {
 
   private static final byte[] NO_BYTES = {};
 
-  /** The delete of a range at a main revision. */
-  record Tombstone(KeyRange keys, long revision) {}
-
-  /** A change after the delete. */
+  /** A change that the engine keeps on the heap. */
   static final class Change extends HeapRow {
     final Version whole;
 
-    /** The change of the same key before this one, unless that was before the delete. */
+    /** The change of the same key before this one, if that is on the heap. */
     final @Nullable Change previous;
 
     Change(Version whole, @Nullable Change previous) {
@@ -58,29 +51,39 @@ abstract class RangeTombstoneReader implements VersionReader {
       this.previous = previous;
     }
 
-    /** Returns the last change of a key up to a revision, or null if all are later. */
-    static @Nullable Change at(@Nullable Change newest, long revision) {
+    /** Returns the last change of a key after a main revision and before a revision, or null. */
+    static @Nullable Change last(@Nullable Change newest, long afterMain, Revision before) {
       Change change = newest;
-      while (change != null && change.main > revision) {
+      while (change != null && change.compareRevision(before.main(), before.sub()) >= 0) {
         change = change.previous;
       }
-      return change;
+      return change == null || change.main <= afterMain ? null : change;
     }
 
-    /** Returns whether the key existed at a revision since the delete. */
-    boolean existedAt(long revision) {
+    /** Returns whether the key exists just before a revision, if this is its last change there. */
+    boolean isAlive(RangeTombstones tombstones, Revision before) {
+      return !tombstone()
+          && !tombstones.between(new Revision(main, sub), before).hide(key, leaseId);
+    }
+
+    /** Returns whether the key's first change after a main revision found it alive. */
+    boolean existedAfter(long revision) {
       Change change = this;
-      while (change.main > revision && change.previous != null) {
+      while (change.previous != null && change.previous.main > revision) {
         change = change.previous;
       }
-      // Only version 1 has no living predecessor.
-      return change.main > revision ? change.version != 1 : !change.tombstone();
+      return change.version != 1;
     }
   }
 
-  /** A row of a small table that was written after the delete; without a value it is removed. */
+  /**
+   * A row of a small table on the heap.
+   *
+   * @param value null if the row is removed
+   * @param earlierTombstones number of range tombstones that were written before the row
+   */
   @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
-  record TableRow(byte[] key, byte @Nullable [] value) {
+  record TableRow(byte[] key, byte @Nullable [] value, int earlierTombstones) {
 
     /** All tables share one tree. */
     static byte[] treeKey(Table table, byte[] key) {
@@ -90,18 +93,18 @@ abstract class RangeTombstoneReader implements VersionReader {
 
   private final VersionReader base;
   private final long baseRevision;
-  private final Tombstone deleted;
 
-  RangeTombstoneReader(VersionReader base, Tombstone deleted) {
+  RangeTombstoneReader(VersionReader base) {
     this.base = base;
     this.baseRevision = base.state().revision();
-    this.deleted = deleted;
   }
 
-  /** The newest change of each key that has changed after the delete. */
+  abstract RangeTombstones tombstones();
+
+  /** The newest change on the heap of each key. */
   abstract TreeReader<Change> newest();
 
-  /** All changes after the delete. */
+  /** All changes on the heap. */
   abstract ChangeWindow<Change> history();
 
   abstract TreeReader<TableRow> tables();
@@ -110,52 +113,79 @@ abstract class RangeTombstoneReader implements VersionReader {
     return new Version(key, main, main, sub, 0, 0, NO_BYTES);
   }
 
+  /** Returns a revision after all changes of a main revision. */
+  static Revision endOf(long main) {
+    return new Revision(main, Integer.MAX_VALUE);
+  }
+
+  /** Returns the range tombstones before a revision that the base engine lacks. */
+  private RangeTombstones overBase(Revision before) {
+    return tombstones().between(endOf(baseRevision), before);
+  }
+
   @Override
   public @Nullable Version get(byte[] key, long atRevision, boolean withPayload) {
     if (atRevision <= baseRevision) {
       return base.get(key, atRevision, withPayload);
     }
-    Change change = Change.at(newest().get(key), atRevision);
+    Revision before = endOf(atRevision);
+    Change change = Change.last(newest().get(key), baseRevision, before);
     if (change != null) {
-      return change.tombstone() ? null : change.whole;
+      return change.isAlive(tombstones(), before) ? change.whole : null;
     }
-    return deleted.keys().contains(key) ? null : base.get(key, baseRevision, withPayload);
+    return stored(key, overBase(before), withPayload);
+  }
+
+  private @Nullable Version stored(byte[] key, RangeTombstones later, boolean withPayload) {
+    Version version = later.hide(key, 0) ? null : base.get(key, baseRevision, withPayload);
+    return version == null || later.hide(key, version.leaseId()) ? null : version;
   }
 
   @Override
   public VersionCursor range(byte[] from, byte @Nullable [] to, long atRevision) {
     return atRevision <= baseRevision
         ? base.range(from, to, atRevision)
-        : new Versions(from, to, atRevision);
+        : new Versions(new KeyRange(from, to, false), endOf(atRevision), this::storedRange);
+  }
+
+  private VersionCursor storedRange(KeyRange keys) {
+    return base.range(keys.from(), keys.to(), baseRevision);
   }
 
   @Override
   public long count(byte[] from, byte @Nullable [] to, long atRevision) {
-    if (atRevision <= baseRevision) {
-      return base.count(from, to, atRevision);
-    }
-    long count = 0;
-    for (KeyRange part : undeletedParts(from, to)) {
-      count += base.count(part.from(), part.to(), baseRevision);
-    }
-    for (TreeCursor<Change> changed = newest().cursor(from, to); changed.next(); ) {
-      Change change = changed.value();
-      boolean counted = !deleted.keys().contains(change.key) && change.existedAt(baseRevision);
-      count += (change.existedAt(atRevision) ? 1 : 0) - (counted ? 1 : 0);
-    }
-    return count;
+    return atRevision <= baseRevision
+        ? base.count(from, to, atRevision)
+        : count(new KeyRange(from, to, false), endOf(atRevision));
   }
 
-  /** Returns the parts of a range before and after the deleted one; they may be empty. */
-  private List<KeyRange> undeletedParts(byte[] from, byte @Nullable [] to) {
-    byte[] gapFrom = deleted.keys().from();
-    byte[] gapTo = deleted.keys().to();
-    List<KeyRange> parts = new ArrayList<>(2);
-    parts.add(new KeyRange(from, KeyRange.compareEnds(to, gapFrom) < 0 ? to : gapFrom, false));
-    if (gapTo != null) {
-      parts.add(new KeyRange(Arrays.compareUnsigned(from, gapTo) > 0 ? from : gapTo, to, false));
+  /** Counts the keys of a range just before a revision that the base engine lacks. */
+  final long count(KeyRange keys, Revision before) {
+    RangeTombstones later = overBase(before);
+    long[] revoked = later.leaseIds();
+    long count = 0;
+    for (KeyRange part : later.outsideRanges(keys)) {
+      count += base.count(part.from(), part.to(), baseRevision);
+      for (long leaseId : revoked) {
+        try (TableCursor rows = LeaseRows.attachments(base, leaseId, part.from(), part.to())) {
+          while (rows.next()) {
+            count--;
+          }
+        }
+      }
     }
-    return parts;
+    for (TreeCursor<Change> all = newest().cursor(keys.from(), keys.to()); all.next(); ) {
+      Change change = Change.last(all.value(), baseRevision, before);
+      if (change != null) {
+        // Only the base engine knows which lease a stored key has.
+        boolean counted =
+            revoked.length == 0
+                ? !later.hide(change.key, 0) && change.existedAfter(baseRevision)
+                : stored(change.key, later, false) != null;
+        count += (change.isAlive(tombstones(), before) ? 1 : 0) - (counted ? 1 : 0);
+      }
+    }
+    return count;
   }
 
   @Override
@@ -167,9 +197,10 @@ abstract class RangeTombstoneReader implements VersionReader {
   public byte @Nullable [] tableGet(Table table, byte[] key) {
     TableRow row = tables().get(TableRow.treeKey(table, key));
     if (row != null) {
-      return row.value();
+      return valueOf(table, row);
     }
-    return isDetached(table, key) ? null : base.tableGet(table, key);
+    boolean detached = detaching(table, key, overBase(endOf(Long.MAX_VALUE))) != null;
+    return detached ? null : base.tableGet(table, key);
   }
 
   @Override
@@ -177,14 +208,23 @@ abstract class RangeTombstoneReader implements VersionReader {
     return new TableRows(table, from, to);
   }
 
-  /** Returns whether a row of the base engine attaches a deleted key to a lease (L1). */
-  private boolean isDetached(Table table, byte[] key) {
-    return table == Table.LEASE_KEY && deleted.keys().contains(LeaseRows.attachedKey(key));
+  private byte @Nullable [] valueOf(Table table, TableRow row) {
+    RangeTombstones later = tombstones().skip(row.earlierTombstones());
+    return detaching(table, row.key(), later) == null ? row.value() : null;
   }
 
-  /** Merges the changed keys with the stored keys outside the deleted range. */
+  /** Returns the delete that has removed a row which attaches a key to a lease (L1), or null. */
+  private static @Nullable DeleteTarget detaching(Table table, byte[] row, RangeTombstones later) {
+    return table == Table.LEASE_KEY
+        ? later.hiding(LeaseRows.attachedKey(row), LeaseRows.attachedLease(row))
+        : null;
+  }
+
+  /** Merges the changed keys with the stored keys that no range tombstone hides. */
   private final class Versions extends MixedCursor {
-    private final long atRevision;
+    private final Revision before;
+    private final Function<KeyRange, VersionCursor> openStored;
+    private final RangeTombstones later;
     private final TreeCursor<Change> changed;
     private final Iterator<KeyRange> parts;
     private @Nullable Change change;
@@ -193,10 +233,12 @@ abstract class RangeTombstoneReader implements VersionReader {
     /** The key of {@link #stored}; null when that has been shown or skipped. */
     private byte @Nullable [] storedKey;
 
-    Versions(byte[] from, byte @Nullable [] to, long atRevision) {
-      this.atRevision = atRevision;
-      changed = newest().cursor(from, to);
-      parts = undeletedParts(from, to).iterator();
+    Versions(KeyRange keys, Revision before, Function<KeyRange, VersionCursor> openStored) {
+      this.before = before;
+      this.openStored = openStored;
+      later = overBase(before);
+      changed = newest().cursor(keys.from(), keys.to());
+      parts = later.outsideRanges(keys).iterator();
       change = nextChange();
     }
 
@@ -207,12 +249,18 @@ abstract class RangeTombstoneReader implements VersionReader {
         Change first = change;
         int order = first == null ? 1 : KeyRange.compareEnds(first.key, key);
         storedKey = order < 0 ? key : null;
-        if (first == null || order > 0) {
-          return key != null && show(Check.present(stored, "a key without its cursor"));
-        }
-        change = nextChange();
-        if (!first.tombstone()) {
-          return show(first.whole);
+        if (first != null && order <= 0) {
+          change = nextChange();
+          if (first.isAlive(tombstones(), before)) {
+            return show(first.whole);
+          }
+        } else if (key == null) {
+          return false;
+        } else {
+          VersionCursor at = Check.present(stored, "a key without its cursor");
+          if (at.leaseId() == 0 || !later.hide(key, at.leaseId())) {
+            return show(at);
+          }
         }
       }
     }
@@ -220,7 +268,7 @@ abstract class RangeTombstoneReader implements VersionReader {
     private @Nullable Change nextChange() {
       Change next = null;
       while (next == null && changed.next()) {
-        next = Change.at(changed.value(), atRevision);
+        next = Change.last(changed.value(), baseRevision, before);
       }
       return next;
     }
@@ -231,8 +279,7 @@ abstract class RangeTombstoneReader implements VersionReader {
         if (!parts.hasNext()) {
           return null;
         }
-        KeyRange part = parts.next();
-        stored = base.range(part.from(), part.to(), baseRevision);
+        stored = openStored.apply(parts.next());
       }
       return RangeScan.bytes(stored.key());
     }
@@ -246,31 +293,54 @@ abstract class RangeTombstoneReader implements VersionReader {
     }
   }
 
+  /** The stored keys of a lease within a range. Only their keys and leases can be read. */
+  private final class Attached extends MixedCursor {
+    private final long leaseId;
+    private final TableCursor rows;
+
+    Attached(long leaseId, KeyRange keys) {
+      this.leaseId = leaseId;
+      rows = LeaseRows.attachments(base, leaseId, keys.from(), keys.to());
+    }
+
+    @Override
+    public boolean next() {
+      return rows.next()
+          && show(new Version(LeaseRows.attachedKey(rows.key()), 0, 0, 0, 1, leaseId, NO_BYTES));
+    }
+
+    @Override
+    public void close() {
+      rows.close();
+    }
+  }
+
   /**
-   * The changes of the base engine; then, unless those include it, the delete as a tombstone for
-   * each key; then the changes on the heap that the base engine lacks.
+   * The changes of the base engine, and then those that it lacks. A range tombstone appears as a
+   * tombstone for each of its keys.
    */
   private final class Changes extends MixedCursor {
+    private final Revision from;
     private final long toMain;
     private final ChangeWindow<Change> onHeap = history();
     private final @Nullable ChangeCursor stored;
-    private final @Nullable VersionCursor deletedKeys;
-    private final int firstSub;
-    private int nextSub;
+    private final ArrayDeque<Tombstone> deletes;
     private int position;
 
+    /** The keys of the first of {@link #deletes}, once the cursor has reached it. */
+    private @Nullable VersionCursor deletedKeys;
+
+    private int nextSub;
+
     Changes(Revision from, long toMain) {
+      this.from = from;
       this.toMain = toMain;
       boolean beginsInBase = from.main() <= baseRevision;
-      boolean withDelete = baseRevision < deleted.revision() && from.main() <= deleted.revision();
-      KeyRange keys = deleted.keys();
+      Revision first = beginsInBase ? new Revision(baseRevision + 1, 0) : from;
       stored = beginsInBase ? base.changes(from, baseRevision) : null;
-      deletedKeys = withDelete ? base.range(keys.from(), keys.to(), baseRevision) : null;
-      firstSub = from.main() == deleted.revision() ? from.sub() : 0;
-      position =
-          beginsInBase
-              ? onHeap.lowerBound(baseRevision + 1, 0)
-              : onHeap.lowerBound(from.main(), from.sub());
+      deletes =
+          new ArrayDeque<>(tombstones().between(endOf(first.main() - 1), endOf(toMain)).all());
+      position = onHeap.lowerBound(first.main(), first.sub());
     }
 
     @Override
@@ -278,14 +348,45 @@ abstract class RangeTombstoneReader implements VersionReader {
       if (stored != null && stored.next()) {
         return show(stored);
       }
-      while (deletedKeys != null && deletedKeys.next()) {
-        int sub = nextSub++;
-        if (sub >= firstSub) {
-          return show(tombstoneOf(RangeScan.bytes(deletedKeys.key()), deleted.revision(), sub));
+      boolean more = position < onHeap.size() && onHeap.at(position).main <= toMain;
+      while (!deletes.isEmpty()) {
+        Revision at = deletes.element().at();
+        if (more && onHeap.at(position).compareRevision(at.main(), at.sub()) < 0) {
+          break;
+        }
+        if (nextKeyOf(deletes.element())) {
+          return true;
+        }
+        deletes.remove();
+      }
+      return more && show(onHeap.at(position++).whole);
+    }
+
+    private boolean nextKeyOf(Tombstone delete) {
+      DeleteTarget target = delete.target();
+      long main = delete.at().main();
+      VersionCursor keys = deletedKeys;
+      if (keys == null) {
+        keys =
+            new Versions(
+                target.range(),
+                delete.at(),
+                part ->
+                    target.isLease() ? new Attached(target.leaseId(), part) : storedRange(part));
+        deletedKeys = keys;
+        nextSub = delete.at().sub();
+      }
+      while (keys.next()) {
+        if (!target.isLease() || keys.leaseId() == target.leaseId()) {
+          int sub = nextSub++;
+          if (main > from.main() || sub >= from.sub()) {
+            return show(tombstoneOf(RangeScan.bytes(keys.key()), main, sub));
+          }
         }
       }
-      boolean more = position < onHeap.size() && onHeap.at(position).main <= toMain;
-      return more && show(onHeap.at(position++).whole);
+      keys.close();
+      deletedKeys = null;
+      return false;
     }
 
     @Override
@@ -302,51 +403,67 @@ abstract class RangeTombstoneReader implements VersionReader {
   /** Merges the rows on the heap with the stored rows of a table. */
   private final class TableRows implements TableCursor {
     private final Table table;
+    private final byte @Nullable [] to;
+    private final RangeTombstones later = overBase(endOf(Long.MAX_VALUE));
     private final TreeCursor<TableRow> written;
-    private final TableCursor stored;
+    private TableCursor stored;
     private @Nullable TableRow writtenRow;
-    private @Nullable TableRow storedRow;
+    private byte @Nullable [] storedKey;
     private byte[] key = NO_BYTES;
     private byte[] value = NO_BYTES;
 
     TableRows(Table table, byte[] from, byte @Nullable [] to) {
       this.table = table;
+      this.to = to;
       byte[] end = to == null ? new byte[] {(byte) (table.id() + 1)} : TableRow.treeKey(table, to);
       written = tables().cursor(TableRow.treeKey(table, from), end);
       stored = base.tableScan(table, from, to);
       writtenRow = nextWritten();
-      storedRow = nextStored();
+      storedKey = nextStoredKey();
     }
 
     @Override
     public boolean next() {
-      while (writtenRow != null || storedRow != null) {
-        int order = KeyRange.compareEnds(keyOf(writtenRow), keyOf(storedRow));
-        TableRow row = Check.present(order <= 0 ? writtenRow : storedRow, "no next row");
-        writtenRow = order <= 0 ? nextWritten() : writtenRow;
-        storedRow = order >= 0 ? nextStored() : storedRow;
-        if (row.value() != null) {
+      while (writtenRow != null || storedKey != null) {
+        TableRow row = writtenRow;
+        int order = row == null ? 1 : KeyRange.compareEnds(row.key(), storedKey);
+        byte[] found;
+        if (row != null && order <= 0) {
           key = row.key();
-          value = row.value();
+          found = valueOf(table, row);
+          writtenRow = nextWritten();
+        } else {
+          key = stored.key();
+          found = stored.value();
+        }
+        storedKey = order >= 0 ? nextStoredKey() : storedKey;
+        if (found != null) {
+          value = found;
           return true;
         }
       }
       return false;
     }
 
-    private static byte @Nullable [] keyOf(@Nullable TableRow row) {
-      return row == null ? null : row.key();
-    }
-
     private @Nullable TableRow nextWritten() {
       return written.next() ? written.value() : null;
     }
 
-    private @Nullable TableRow nextStored() {
+    /** Jumps over detached rows, of which one lease may have millions. */
+    private byte @Nullable [] nextStoredKey() {
       while (stored.next()) {
-        if (!isDetached(table, stored.key())) {
-          return new TableRow(stored.key(), stored.value());
+        byte[] row = stored.key();
+        DeleteTarget delete = detaching(table, row, later);
+        if (delete == null) {
+          return row;
         }
+        byte[] lastKey = delete.isLease() ? null : delete.range().to();
+        byte[] behind = LeaseRows.end(LeaseRows.attachedLease(row), lastKey);
+        if (behind == null || KeyRange.compareEnds(behind, to) >= 0) {
+          return null;
+        }
+        stored.close();
+        stored = base.tableScan(table, behind, to);
       }
       return null;
     }

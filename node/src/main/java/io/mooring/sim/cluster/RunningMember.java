@@ -145,8 +145,8 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     usualDisk();
     MvccEngine engine = openStores();
     apply = new ApplyDriver(applyLoop, engine, pins, this, this::fatal);
-    // Every range is large, and about twenty writes are applied while it is deleted.
-    apply.deleteOn(deleteLoop, 1, 10_000);
+    // In most lives one key is large already. About twenty writes are applied while it is deleted.
+    apply.deleteOn(deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, 10_000);
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     world.truth.published(member.id, apply.view());
     world.truth.content(member.id, apply.view());

@@ -237,8 +237,8 @@ enum Mutant {
       "a key stays attached to its lease while its range is deleted in the background",
       "L1",
       "machine.mvcc.RangeTombstoneReader",
-      "return table == Table.LEASE_KEY && ",
-      "return table == null && "),
+      "return table == Table.LEASE_KEY",
+      "return table == null"),
   TOMBSTONE_COMPACTED(
       "compaction removes a delete at exactly the compacted revision",
       "M5|P11",

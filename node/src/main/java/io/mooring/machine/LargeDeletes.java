@@ -1,0 +1,97 @@
+package io.mooring.machine;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.storage.VersionReader;
+import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.DeleteTarget;
+import io.mooring.machine.mvcc.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds out whether a command may delete many keys, before it is applied. The answer only decides
+ * which thread does the work, so it ignores compares, alarms and permissions.
+ */
+public final class LargeDeletes {
+
+  /** Longest common prefix that is tried for the keys of a lease; each byte costs one lookup. */
+  private static final int PREFIX_BYTES = 64;
+
+  private LargeDeletes() {}
+
+  /**
+   * Returns what makes a command large: all its ranges if they have {@code minKeys} keys together,
+   * or each of its leases that has so many. Most commands get an empty list without any read.
+   *
+   * @param minKeys 1 or more; also the most keys that are walked for all ranges, and for each lease
+   */
+  public static List<DeleteTarget> of(Command command, VersionReader newest, int minKeys) {
+    return switch (command.getBodyCase()) {
+      case DELETE_RANGE -> ranges(List.of(command.getDeleteRange()), newest, minKeys);
+      case TXN -> ranges(deletesOf(command.getTxn(), new ArrayList<>()), newest, minKeys);
+      case LEASE_REVOKE -> leases(List.of(command.getLeaseRevoke().getID()), newest, minKeys);
+      case EXPIRE_LEASES -> leases(command.getExpireLeases().getIdsList(), newest, minKeys);
+      default -> List.of();
+    };
+  }
+
+  private static List<DeleteRangeRequest> deletesOf(
+      TxnRequest txn, List<DeleteRangeRequest> found) {
+    for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+      for (RequestOp op : branch) {
+        if (op.hasRequestDeleteRange()) {
+          found.add(op.getRequestDeleteRange());
+        } else if (op.hasRequestTxn()) {
+          deletesOf(op.getRequestTxn(), found);
+        }
+      }
+    }
+    return found;
+  }
+
+  private static List<DeleteTarget> ranges(
+      List<DeleteRangeRequest> deletes, VersionReader newest, int minKeys) {
+    List<DeleteTarget> targets = new ArrayList<>();
+    int found = 0;
+    for (DeleteRangeRequest delete : deletes) {
+      if (delete.getRangeEnd().isEmpty()) {
+        continue;
+      }
+      KeyRange keys = KeyRange.of(delete.getKey(), delete.getRangeEnd());
+      targets.add(DeleteTarget.of(keys));
+      try (VersionCursor cursor = newest.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
+        while (found < minKeys && cursor.next()) {
+          found++;
+        }
+      }
+    }
+    return found == minKeys ? targets : List.of();
+  }
+
+  private static List<DeleteTarget> leases(List<Long> ids, VersionReader newest, int minKeys) {
+    List<DeleteTarget> targets = new ArrayList<>();
+    for (long id : ids) {
+      List<byte[]> keys = LeaseRows.attachedKeys(newest, id, LeaseRows.nothing(), minKeys);
+      if (keys.size() == minKeys) {
+        targets.add(new DeleteTarget(commonPrefix(newest, id, keys.get(0)), id));
+      }
+    }
+    return targets;
+  }
+
+  /** Returns a narrow range with all keys of a lease. Watchers outside it are not disturbed. */
+  private static KeyRange commonPrefix(VersionReader newest, long leaseId, byte[] first) {
+    for (int length = Math.min(first.length, PREFIX_BYTES); ; length--) {
+      KeyRange prefix = KeyRange.ofPrefix(ByteString.copyFrom(first, 0, length));
+      byte[] end = prefix.to();
+      if (end == null || LeaseRows.attachedKeys(newest, leaseId, end, 1).isEmpty()) {
+        return prefix;
+      }
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.mooring.machine.mvcc;
+
+import io.mooring.api.storage.Revision;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes that stand for very many tombstones each. One hides every older version of its keys.
+ * Immutable.
+ *
+ * @param all in the order of their revisions; few, since each question walks them
+ */
+record RangeTombstones(List<Tombstone> all) {
+
+  static final RangeTombstones NONE = new RangeTombstones(List.of());
+
+  /**
+   * One such delete.
+   *
+   * @param at the revision of its first key; the others follow in key order
+   */
+  record Tombstone(DeleteTarget target, Revision at) {}
+
+  /** Returns these and a later one. */
+  RangeTombstones with(Tombstone next) {
+    List<Tombstone> more = new ArrayList<>(all);
+    more.add(next);
+    return new RangeTombstones(more);
+  }
+
+  /** Returns all but the first ones. */
+  RangeTombstones skip(int count) {
+    return new RangeTombstones(all.subList(count, all.size()));
+  }
+
+  /** Returns those between two revisions, both exclusive. */
+  RangeTombstones between(Revision after, Revision before) {
+    int from = 0;
+    while (from < all.size() && all.get(from).at().compareTo(after) <= 0) {
+      from++;
+    }
+    int to = from;
+    while (to < all.size() && all.get(to).at().compareTo(before) < 0) {
+      to++;
+    }
+    return from == to ? NONE : new RangeTombstones(all.subList(from, to));
+  }
+
+  /** Returns the target of the first one that deletes a key with a lease (0 for none), or null. */
+  @Nullable DeleteTarget hiding(byte[] key, long leaseId) {
+    for (Tombstone tombstone : all) {
+      if (tombstone.target().contains(key, leaseId)) {
+        return tombstone.target();
+      }
+    }
+    return null;
+  }
+
+  boolean hide(byte[] key, long leaseId) {
+    return hiding(key, leaseId) != null;
+  }
+
+  /** Returns the ids of the revoked leases, each once. */
+  long[] leaseIds() {
+    return all.stream()
+        .mapToLong(tombstone -> tombstone.target().leaseId())
+        .filter(id -> id != 0)
+        .distinct()
+        .toArray();
+  }
+
+  /** Returns the parts of a range that are outside the deleted ranges, in key order. */
+  List<KeyRange> outsideRanges(KeyRange range) {
+    List<KeyRange> parts = range.isEmpty() ? List.of() : List.of(range);
+    for (Tombstone tombstone : all) {
+      if (!tombstone.target().isLease()) {
+        parts = without(parts, tombstone.target().range());
+      }
+    }
+    return parts;
+  }
+
+  private static List<KeyRange> without(List<KeyRange> parts, KeyRange gap) {
+    List<KeyRange> left = new ArrayList<>(parts.size() + 1);
+    byte[] gapTo = gap.to();
+    for (KeyRange part : parts) {
+      if (!part.overlaps(gap)) {
+        left.add(part);
+        continue;
+      }
+      if (Arrays.compareUnsigned(part.from(), gap.from()) < 0) {
+        left.add(new KeyRange(part.from(), gap.from(), false));
+      }
+      if (gapTo != null && KeyRange.compareEnds(gapTo, part.to()) < 0) {
+        left.add(new KeyRange(gapTo, part.to(), false));
+      }
+    }
+    return left;
+  }
+}
