@@ -16,7 +16,6 @@ import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.CommandCodec;
-import io.mooring.machine.LargeDeletes;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
@@ -392,13 +391,17 @@ public final class ApplyDriver implements Applier {
     Command command = data == null ? null : CommandCodec.decode(data);
     BackgroundDelete.Config config = largeDeletes;
     if (command != null && config != null) {
-      List<DeleteTarget> large = LargeDeletes.of(command, batch(), config.minKeys());
+      List<DeleteTarget> large = machine.largeDeletes(command, batch(), config.minKeys());
       if (!large.isEmpty()) {
         if (running != null && !running.acceptsLarge()) {
           return false;
         }
         commit();
-        applyLarge(entry, command, reply, large, running == null ? beginPreview(config) : running);
+        BackgroundDelete background = running == null ? beginPreview(config) : running;
+        applyLarge(entry, command, reply, large, background);
+        if (running == null) {
+          background.start();
+        }
         return true;
       }
     }
@@ -410,18 +413,21 @@ public final class ApplyDriver implements Applier {
   }
 
   private void apply(Entry entry, @Nullable Command command, @Nullable Reply<Outcome> reply) {
-    WriteBatch open = batch();
     batchEntries++;
     batchBytes += entry.data().length;
+    WriteBatch open = batch();
     if (command == null) {
       Check.that(reply == null, "an entry without a command has a caller", entry.index());
       machine.skip(entry.index(), entry.term());
       recordConfiguration(entry, true);
-      return;
+    } else {
+      answer(command, execute(open, entry, command, budgetFor(reply)), reply);
     }
+  }
+
+  private Outcome execute(WriteBatch open, Entry entry, Command command, ResponseBudget budget) {
     long beganNs = loop.nowNs();
-    Outcome outcome =
-        machine.apply(open, entry.index(), entry.term(), command, effects, budgetFor(reply));
+    Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
     meter.applied(command.getBodyCase(), outcome.refusal() == null, tookNs);
     if (tookNs > slowNs) {
@@ -435,6 +441,10 @@ public final class ApplyDriver implements Applier {
           TimeUnit.NANOSECONDS.toMillis(tookNs));
     }
     recordConfiguration(entry, outcome.refusal() == null);
+    return outcome;
+  }
+
+  private void answer(Command command, Outcome outcome, @Nullable Reply<Outcome> reply) {
     if (reply == null) {
       return;
     }
@@ -477,13 +487,18 @@ public final class ApplyDriver implements Applier {
       @Nullable Reply<Outcome> reply,
       List<DeleteTarget> large,
       BackgroundDelete background) {
-    // Only the real machine finds out which keys a range had. The end of a lease does not tell.
-    boolean tellsKeys = !large.get(0).isLease();
     RangeTombstoneEngine.Batch hiding = background.preview().begin(large);
-    begin(hiding);
-    apply(entry, command, tellsKeys ? null : reply);
-    commit(hiding.hiddenChanges());
-    background.addLarge(entry, tellsKeys ? reply : null);
+    Outcome outcome = execute(begin(hiding), entry, command, budgetFor(reply));
+    KeyRange unlisted = hiding.hiddenChanges();
+    // Only the real machine finds out which keys a range had. The end of a lease does not tell.
+    boolean answersNow = unlisted == null || large.get(0).isLease();
+    answer(command, outcome, answersNow ? reply : null);
+    commit(unlisted);
+    if (unlisted == null) {
+      background.add(entry); // it was refused, or has taken another branch
+    } else {
+      background.addLarge(entry, answersNow ? null : reply);
+    }
   }
 
   /**

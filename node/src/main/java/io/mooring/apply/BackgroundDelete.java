@@ -105,7 +105,7 @@ final class BackgroundDelete {
   private boolean lastRound;
 
   /**
-   * Takes over a machine. The work begins with the first {@link #addLarge}.
+   * Takes over a machine. Nothing runs before {@link #start}.
    *
    * @param applyThread runs tasks between two batches of the preview
    * @param preview over the machine's engine, which has no open batch
@@ -157,9 +157,12 @@ final class BackgroundDelete {
    */
   void addLarge(Entry entry, @Nullable Reply<Outcome> reply) {
     add(new Pending(entry, true, reply));
-    if (deletes++ == 0) {
-      nextRound();
-    }
+    deletes++;
+  }
+
+  /** Starts the work, after the first entry was added. */
+  void start() {
+    nextRound();
   }
 
   private void add(Pending pending) {

@@ -12,12 +12,13 @@ import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /**
  * Finds out whether a command may delete many keys, before it is applied. The answer only decides
  * which thread does the work, so it ignores compares, alarms and permissions.
  */
-public final class LargeDeletes {
+final class LargeDeletes {
 
   /** Longest common prefix that is tried for the keys of a lease; each byte costs one lookup. */
   private static final int PREFIX_BYTES = 64;
@@ -30,12 +31,15 @@ public final class LargeDeletes {
    *
    * @param minKeys 1 or more; also the most keys that are walked for all ranges, and for each lease
    */
-  public static List<DeleteTarget> of(Command command, VersionReader newest, int minKeys) {
+  static List<DeleteTarget> of(
+      Command command, VersionReader newest, LongPredicate leaseExists, int minKeys) {
     return switch (command.getBodyCase()) {
       case DELETE_RANGE -> ranges(List.of(command.getDeleteRange()), newest, minKeys);
       case TXN -> ranges(deletesOf(command.getTxn(), new ArrayList<>()), newest, minKeys);
-      case LEASE_REVOKE -> leases(List.of(command.getLeaseRevoke().getID()), newest, minKeys);
-      case EXPIRE_LEASES -> leases(command.getExpireLeases().getIdsList(), newest, minKeys);
+      case LEASE_REVOKE ->
+          leases(List.of(command.getLeaseRevoke().getID()), newest, leaseExists, minKeys);
+      case EXPIRE_LEASES ->
+          leases(command.getExpireLeases().getIdsList(), newest, leaseExists, minKeys);
       default -> List.of();
     };
   }
@@ -73,10 +77,19 @@ public final class LargeDeletes {
     return found == minKeys ? targets : List.of();
   }
 
-  private static List<DeleteTarget> leases(List<Long> ids, VersionReader newest, int minKeys) {
+  private static List<DeleteTarget> leases(
+      List<Long> ids, VersionReader newest, LongPredicate exists, int minKeys) {
     List<DeleteTarget> targets = new ArrayList<>();
+    int found = 0;
     for (long id : ids) {
-      List<byte[]> keys = LeaseRows.attachedKeys(newest, id, LeaseRows.nothing(), minKeys);
+      if (found > Machine.MAX_EXPIRED_KEYS) {
+        break; // so does the command
+      }
+      List<byte[]> keys =
+          exists.test(id)
+              ? LeaseRows.attachedKeys(newest, id, LeaseRows.nothing(), minKeys)
+              : List.of();
+      found += keys.size();
       if (keys.size() == minKeys) {
         targets.add(new DeleteTarget(commonPrefix(newest, id, keys.get(0)), id));
       }

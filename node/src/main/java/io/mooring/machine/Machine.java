@@ -20,6 +20,7 @@ import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
 import io.mooring.error.EtcdError;
@@ -35,6 +36,7 @@ import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.machine.mvcc.DeferredReads;
+import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.KeyWriter;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.machine.mvcc.Transaction;
@@ -240,6 +242,17 @@ public final class Machine {
       case BODY_NOT_SET ->
           throw new IllegalStateException("entry " + index + " holds an unknown command");
     };
+  }
+
+  /**
+   * Returns the ranges or leases by which the next command may delete very many keys; most often
+   * none. It changes nothing.
+   *
+   * @param newest has all commands that were applied
+   * @param minKeys number of keys from which a delete is large, 1 or more
+   */
+  public List<DeleteTarget> largeDeletes(Command command, VersionReader newest, int minKeys) {
+    return LargeDeletes.of(command, newest, id -> leases.get(id) != null, minKeys);
   }
 
   /** Returns why an alarm or the permissions of its caller forbid a command, or null. */

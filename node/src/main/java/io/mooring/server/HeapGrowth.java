@@ -85,7 +85,7 @@ final class HeapGrowth {
     long used = usedBytes.getAsLong();
     liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself
     long beganNs = clockNs.getAsLong();
-    if (deleting.getAsBoolean()) {
+    if (deleting.getAsBoolean() && notBeforeNs - beganNs < AFTER_DELETE_NS) {
       notBeforeNs = beganNs + AFTER_DELETE_NS;
     }
     boolean large = liveBytes > MAX_LIVE_BYTES || used > MAX_USED_BYTES;

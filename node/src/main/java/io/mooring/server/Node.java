@@ -96,6 +96,11 @@ public final class Node implements AutoCloseable {
     return new Assembly(core, tokenKeys).start();
   }
 
+  /** Returns whether the member is deleting very many keys. */
+  boolean deletesInBackground() {
+    return core.apply().meter().deletingInBackground();
+  }
+
   /** The bound client ports, in the order of the listen URLs; those for HTTP alone come last. */
   public List<Integer> clientPorts() {
     return clients.ports();
@@ -129,11 +134,6 @@ public final class Node implements AutoCloseable {
    * Transfers leadership to the connected voter with the longest log, so that the others need not
    * wait for an election timeout. Like etcd, the member stops even if this fails.
    */
-  /** Returns whether the member is deleting very many keys. */
-  boolean deletesInBackground() {
-    return core.apply().meter().deletingInBackground();
-  }
-
   private void transferLeadership() {
     RaftDriver raft = core.raft();
     long memberId = core.info().memberId();

@@ -114,18 +114,24 @@ class BackgroundDeleteTest {
   }
 
   @Test
-  void aRefusedDeleteHidesNothing() {
+  void refusedDeletesHideNothingAndHoldUpNothing() {
+    fixture.add(deletePrefix("b/"));
     AlarmRequest.Builder alarm =
         AlarmRequest.newBuilder()
             .setAction(AlarmRequest.AlarmAction.ACTIVATE)
             .setAlarm(AlarmType.CORRUPT)
             .setMemberID(1);
     fixture.add(Command.newBuilder().setAlarm(alarm).build());
-    Future<Outcome> delete = fixture.add(deletePrefix("a/"));
-    fixture.run();
-    assertThat(keysInView()).isEqualTo(2 * KEYS);
+    for (int i = 0; i <= BackgroundDelete.MAX_DELETES; i++) {
+      Future<Outcome> delete = fixture.add(deletePrefix("a/"));
+      fixture.run();
+      assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
+    }
+    assertThat(keysInView()).isEqualTo(KEYS);
+
     finish();
-    assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
+
+    assertThat(fixture.driver.view().engine()).isSameAs(fixture.engine);
   }
 
   @Test

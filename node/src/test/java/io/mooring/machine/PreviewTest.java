@@ -70,7 +70,7 @@ class PreviewTest {
             new MachineFixture(Files.createDirectory(directory.resolve("b")), provider)) {
       while (plain.machine.appliedIndex() < COMMANDS) {
         Command command = next(commands, plain);
-        if (large(command, real.engine).isEmpty()) {
+        if (large(command, real.machine, real.engine).isEmpty()) {
           plain.apply(command);
           real.apply(command);
         } else {
@@ -83,9 +83,9 @@ class PreviewTest {
     assertThat(previews).isGreaterThan(10);
   }
 
-  private static List<DeleteTarget> large(Command command, MvccEngine engine) {
+  private static List<DeleteTarget> large(Command command, Machine machine, MvccEngine engine) {
     try (Snapshot newest = engine.snapshot()) {
-      return LargeDeletes.of(command, newest, 1);
+      return machine.largeDeletes(command, newest, 1);
     }
   }
 
@@ -131,10 +131,10 @@ class PreviewTest {
   private static void hide(
       Command command, Machine preview, RangeTombstoneEngine engine, MachineFixture plain) {
     long revision = preview.revision();
-    RangeTombstoneEngine.Batch batch = engine.begin(large(command, engine));
+    RangeTombstoneEngine.Batch batch = engine.begin(large(command, preview, engine));
     long index = preview.appliedIndex() + 1;
     Outcome outcome =
-        preview.apply(batch, index, 1, command, Effects.NONE, ResponseBudget.unwanted());
+        preview.apply(batch, index, 1, command, Effects.NONE, ResponseBudget.unlimited());
     preview.commit(batch);
     Outcome expected = plain.apply(command);
     assertThat(outcome.revision())
@@ -142,6 +142,9 @@ class PreviewTest {
         .isEqualTo(expected.revision());
     assertThat(outcome.refusal()).isEqualTo(expected.refusal());
     KeyRange unlisted = batch.hiddenChanges();
+    if (unlisted == null || command.hasLeaseRevoke()) {
+      assertThat(outcome).isEqualTo(expected);
+    }
     if (unlisted != null) {
       try (Snapshot after = plain.engine.snapshot();
           ChangeCursor changes = after.changes(revision + 1, expected.revision())) {

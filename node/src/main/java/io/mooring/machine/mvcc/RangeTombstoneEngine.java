@@ -162,9 +162,10 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return base.fallbackIndex();
   }
 
+  /** A read that walks past the keys of a revoked lease is too long for an event loop. */
   @Override
   public boolean heapResident() {
-    return base.heapResident();
+    return base.heapResident() && root.tombstones().leaseIds().length == 0;
   }
 
   @Override
