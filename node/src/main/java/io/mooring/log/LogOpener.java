@@ -202,7 +202,16 @@ final class LogOpener {
         newest = segment.begins() && newer ? segment : newest;
       }
     }
-    return newest == null ? EntryId.ZERO : newest.previous();
+    if (newest == null) {
+      return EntryId.ZERO;
+    }
+    // After a kill of the process, the name of that segment may exist only in the page cache.
+    try {
+      store.syncDirectory();
+    } catch (IOException e) {
+      throw LogException.io(store.toString(), "opening", e);
+    }
+    return newest.previous();
   }
 
   private Segment readHeader(String name) throws IOException {

@@ -101,7 +101,8 @@ public final class SegmentLog {
   }
 
   /**
-   * The entry behind which {@link #restart} has last restarted the log. Reads only the headers.
+   * The entry behind which {@link #restart} has last restarted the log. Reads only the headers, and
+   * makes that restart durable, so that the caller may act on it.
    *
    * @return {@link EntryId#ZERO} if there was no restart, or if its segment has been truncated
    *     since

@@ -41,6 +41,31 @@ class LogCrashTest {
     assertThat(restarts).isGreaterThan(100);
   }
 
+  /** A start adopts a received engine for good if the log begins after its state. */
+  @Test
+  @Covers({"F5", "S7"})
+  void aBeginningThatAStartHasSeenSurvivesAPowerLoss() throws IOException {
+    EntryId installed = new EntryId(1_000, 900);
+    int seen = 0;
+    for (long seed = 1; seed <= 200; seed++) {
+      h = new LogFixture(seed).create();
+      h.fill(3);
+      h.store.crashAtCall = h.store.calls() + 1 + seed % 8;
+      try {
+        h.log.restart(installed, new HardState(installed.term(), 0));
+      } catch (SimCrash killed) {
+        h.store = h.store.kill();
+        if (SegmentLog.beginning(h.store, h.config).equals(installed)) {
+          seen++;
+          assertThat(SegmentLog.beginning(h.store.crash(), h.config))
+              .as("seed %d", seed)
+              .isEqualTo(installed);
+        }
+      }
+    }
+    assertThat(seen).isPositive();
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Covers({"F4", "F5", "S6", "S7"})
