@@ -25,9 +25,10 @@ import org.slf4j.LoggerFactory;
  * later the first of their leases run out. When the first one should expire, 2,250 have less than
  * 15 s left, which is more than 15%.
  *
- * <p>{@link #FEW} leases or less are never held, so that dead instances disappear in time, and
- * small clusters behave like etcd. Nor is a lease that has never been renewed: its user wants it to
- * end. A new leader cannot know this, and takes all older leases for renewed ones.
+ * <p>{@link #FEW} leases or less never begin a hold, and end it once no client has come back for
+ * {@link #RETURN_NS}. So dead instances disappear in time, and small clusters behave like etcd. A
+ * lease that has never been renewed is not held: its user wants it to end. A new leader cannot know
+ * this, and takes all older leases for renewed ones.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */
@@ -40,6 +41,9 @@ final class ExpiryGuard {
 
   /** How long leases are held, and how long the effects of a disturbance may last. */
   static final long HOLD_NS = TimeUnit.MINUTES.toNanos(5);
+
+  /** When most clients are back, the others may be on their way; gRPC's first retries take this. */
+  static final long RETURN_NS = TimeUnit.SECONDS.toNanos(10);
 
   /** Between two decisions. In the meantime all leases that are due expire, or none of them. */
   private static final long DECISION_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -62,6 +66,11 @@ final class ExpiryGuard {
 
   /** While holding: until when no lease expires. */
   private long holdUntilNs;
+
+  /** While holding: when too many leases ran out last, or a late renewal came. */
+  private long returningNs;
+
+  private long saved;
 
   /** While holding: when the next lease may expire. */
   private long nextExpiryNs;
@@ -186,10 +195,12 @@ final class ExpiryGuard {
   }
 
   private void decide(long nowNs) {
+    long savedNow = meter.saved();
+    returningNs = runningOut > FEW || savedNow != saved ? nowNs : returningNs;
+    saved = savedNow;
     boolean tooMany;
     if (holding && nowNs - holdUntilNs < 0) {
-      // When most clients are back, the others may be on their way, too.
-      tooMany = runningOut > 0;
+      tooMany = runningOut > 0 && nowNs - returningNs < RETURN_NS;
     } else {
       boolean settled = nowNs - disturbedNs >= HOLD_NS;
       tooMany = runningOut > limit() || (!settled && missing() > FEW);

@@ -74,6 +74,18 @@ class ExpiryGuardTest {
     assertThat(leases(world).meter().saved()).isEqualTo(3_000);
   }
 
+  /** One dead instance kept the hold for five minutes, and with it all that died meanwhile. */
+  @Test
+  @Covers("P17")
+  void aDeadInstanceExpiresSoonAfterTheOthersAreBack() {
+    LeaseWorld world = settledRegistry(15);
+    run(world, 3_001, 100);
+    run(world, 2, (int) (RENEWAL_SECONDS + ExpiryGuard.RETURN_NS / SECOND) + 3);
+    assertThat(world.expired).containsExactly(1L);
+    assertThat(leases(world).meter().saved()).isEqualTo(2_999);
+    assertThat(leases(world).meter().held()).isZero();
+  }
+
   @Test
   @Covers("P17")
   void manyDeadInstancesExpireInTheEndAtALimitedRate() {

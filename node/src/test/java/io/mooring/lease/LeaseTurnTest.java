@@ -5,8 +5,12 @@ import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +24,14 @@ class LeaseTurnTest {
   private static final int LEASES = 1_000_000;
 
   @TempDir Path directory;
+
+  /** Processor time, so without pauses of the collector. Too unsteady for an assertion. */
+  private long longestTaskNs;
+
+  @AfterEach
+  void report(TestReporter reporter) {
+    reporter.publishEntry("longest task in microseconds", Long.toString(longestTaskNs / 1_000));
+  }
 
   @ParameterizedTest
   @ValueSource(longs = {60, 600}) // the longer ones have checkpoints
@@ -63,11 +75,14 @@ class LeaseTurnTest {
   }
 
   /** Returns the largest number of leases that one task has looked at. */
-  private static long mostInOneTask(LeaseWorld world, LeaseWorld.Member member, int seconds) {
+  private long mostInOneTask(LeaseWorld world, LeaseWorld.Member member, int seconds) {
     long most = 0;
     long checked = 0;
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     while (world.sim.nowNs() < seconds * SECOND) {
+      long beganNs = threads.getCurrentThreadCpuTime();
       world.sim.step();
+      longestTaskNs = Math.max(longestTaskNs, threads.getCurrentThreadCpuTime() - beganNs);
       long now = member.expiry.meter().checked.sum();
       most = Math.max(most, now - checked);
       checked = now;
