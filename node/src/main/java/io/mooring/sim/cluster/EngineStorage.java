@@ -1,6 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
@@ -39,6 +40,8 @@ final class EngineStorage implements EngineDirectories {
   /** The durable data of ordered engines, by directory. */
   private final Map<Path, HeapStore.Disk> disks = new HashMap<>();
 
+  private final Map<Path, HeapStore> stores = new HashMap<>();
+
   /**
    * Creates the storage with an empty engine directory.
    *
@@ -59,10 +62,23 @@ final class EngineStorage implements EngineDirectories {
     MvccEngine engine =
         profile == null
             ? new MemoryEngineProvider().open(config)
-            : OrderedEngine.openWithoutThread(
-                kind.name(), config, profile, new HeapStore(disk(directory), true));
+            : OrderedEngine.openWithoutThread(kind.name(), config, profile, newStore(directory));
     open.put(directory, engine);
     return engine;
+  }
+
+  private HeapStore newStore(Path directory) {
+    HeapStore store = new HeapStore(disk(directory), true);
+    stores.put(directory, store);
+    return store;
+  }
+
+  /** Makes the writes of the live engine fail, if it is an ordered one; null ends that. */
+  void failWrites(@Nullable EngineException fault) {
+    HeapStore store = stores.get(live);
+    if (store != null) {
+      store.failCommits(fault);
+    }
   }
 
   private HeapStore.Disk disk(Path directory) {
@@ -142,6 +158,7 @@ final class EngineStorage implements EngineDirectories {
   public void remove(Path directory) {
     open.remove(directory);
     disks.remove(directory);
+    stores.remove(directory);
     delete(directory);
   }
 

@@ -55,6 +55,7 @@ final class FaultInjector {
       RunningMember life = member.life();
       if (life != null) {
         life.usualDisk();
+        member.shelf.failWrites(null);
         life.loops().forEach(SimLoop::resume);
       }
       if (!member.up()) {
@@ -105,7 +106,7 @@ final class FaultInjector {
       }
       case 7 -> {
         if (settings.fileCrashes() && random.nextInt(3) == 0) {
-          victim.disk.failSync = victim.disk.syncs() + 1 + random.nextInt(4);
+          failWrite(victim);
         }
       }
       case 8 -> {
@@ -164,6 +165,15 @@ final class FaultInjector {
     }
   }
 
+  private void failWrite(Member victim) {
+    RunningMember life = victim.life();
+    if (life != null && random.nextInt(3) == 0) {
+      life.failEngine();
+    } else {
+      victim.disk.failSync = victim.disk.syncs() + 1 + random.nextInt(4);
+    }
+  }
+
   private void part() {
     world.fault("partition");
     world.members().stream()
@@ -207,8 +217,8 @@ final class FaultInjector {
   }
 
   /**
-   * Makes the disk of a member's log hang: a write neither finishes nor fails, as on a cloud volume
-   * that moves to another path.
+   * Makes the disk of a member's log or engine hang: a write neither finishes nor fails, as on a
+   * cloud volume that moves to another path.
    */
   private void hang(Member victim) {
     RunningMember life = victim.life();
@@ -217,9 +227,15 @@ final class FaultInjector {
     }
     world.fault("hung disk");
     world.count("hung disk of " + state(victim));
-    long forNs = 1 + random.nextLong(8 * Settings.SECOND);
-    world.trace.note("disk of member %d hangs for %d ms", victim.id, forNs / Settings.MS);
-    life.hangDisk(forNs);
+    long forNs = 1 + random.nextLong(random.nextInt(10) == 0 ? LONG_PAUSE_NS : 8 * Settings.SECOND);
+    boolean ofEngine = random.nextInt(3) == 0;
+    String what = ofEngine ? "engine disk" : "log disk";
+    world.trace.note(what + " of member %d hangs for %d ms", victim.id, forNs / Settings.MS);
+    if (ofEngine) {
+      life.hangEngine(forNs);
+    } else {
+      life.hangDisk(forNs);
+    }
   }
 
   /** Makes each write to a member's log take up to two election timeouts for a while. */

@@ -99,6 +99,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   private final SimLoop backgroundLoop;
   private final SimLoop readerLoop;
   private final SimLoop engineLoop;
+  private boolean engineFails;
   final SimLoop peerLoop;
   final SimLoop clientLoop;
 
@@ -414,7 +415,17 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   // The end.
 
   private void fatal(String where, Throwable cause) {
-    world.fatal(member, where, cause);
+    if (engineFails && cause instanceof EngineException) {
+      engineLoop.resume();
+      engineLoop.execute(this::endAfterEngineFault);
+    } else {
+      world.fatal(member, where, cause);
+    }
+  }
+
+  private void endAfterEngineFault() {
+    world.fault("engine failed");
+    world.crash(member, member.random.nextBoolean());
   }
 
   /** Kills all event loops of the process. */
@@ -453,6 +464,18 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
    */
   void hangDisk(long forNs) {
     logLoop.pause(forNs);
+  }
+
+  /** Lets the disk of the engine hang, and with it every thread that reads or writes there. */
+  void hangEngine(long forNs) {
+    List.of(engineLoop, applyLoop, deleteLoop, transferLoop, readerLoop)
+        .forEach(loop -> loop.pause(forNs));
+  }
+
+  /** Lets the next write of the engine fail, which must end the member. */
+  void failEngine() {
+    engineFails = true;
+    member.shelf.failWrites(new EngineException(EngineException.Kind.IO, "simulated fault", null));
   }
 
   /** Makes each write to the log take {@code writeNs} from now on. */

@@ -52,8 +52,7 @@ public final class HeapStore implements OrderedStore {
   private @Nullable Listener listener;
   private long committedSequence;
 
-  /** When set, the next commit fails with it. */
-  volatile @Nullable EngineException commitFault;
+  private volatile @Nullable EngineException commitFault;
 
   /** When set, the next view is opened only after this task. */
   final AtomicReference<@Nullable Runnable> beforeView = new AtomicReference<>();
@@ -63,6 +62,11 @@ public final class HeapStore implements OrderedStore {
     this.disk = disk;
     this.lazy = lazy;
     committed = disk.durable;
+  }
+
+  /** Makes all further commits fail, as on a broken disk; null ends that. Any thread. */
+  public void failCommits(@Nullable EngineException fault) {
+    commitFault = fault;
   }
 
   @Override

@@ -167,7 +167,7 @@ class OrderedEngineFaultsTest {
   void aStoreThatCannotCommitStopsTheEngine() throws Exception {
     put("a", "1");
     engine.sync();
-    store.commitFault = new EngineException(Kind.FULL, "no space left", null);
+    store.failCommits(new EngineException(Kind.FULL, "no space left", null));
     put("b", "1");
     assertThat(failure().kind()).isEqualTo(Kind.FULL);
     assertThatThrownBy(engine::sync).isInstanceOf(EngineException.class);
