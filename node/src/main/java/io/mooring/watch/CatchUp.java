@@ -36,10 +36,10 @@ final class CatchUp {
   private static final long RETRY_NS = 10_000_000;
 
   /**
-   * Sets the pause of a group: if writers made one revision for every hundred that a slice has
-   * read, the pause is as long as the slice took.
+   * Sets the pause of a group: if writers make one revision for every 200 that a slice reads in the
+   * same time, the pause is as long as the slice took.
    */
-  private static final int PAUSE_FACTOR = 100;
+  private static final int PAUSE_FACTOR = 200;
 
   private static final long MAX_PAUSE_NS = 100_000_000;
   private static final long PAUSE_STEP_NS = 1_000_000;
@@ -80,6 +80,11 @@ final class CatchUp {
 
     /** The hub's revision at that time. */
     private long beganRevision;
+
+    /** Both of these for the slice before; writes come in bursts, which one slice may miss. */
+    private long earlierNs;
+
+    private long earlierRevision;
 
     Group(long nextRevision) {
       this.nextRevision = nextRevision;
@@ -161,6 +166,9 @@ final class CatchUp {
   private void start(Group picked) {
     Group group = mergeReachable(picked);
     busy.add(group);
+    boolean first = group.beganRevision == 0;
+    group.earlierNs = first ? hub.loop().nowNs() : group.beganNs;
+    group.earlierRevision = first ? hub.revision() : group.beganRevision;
     group.beganNs = hub.loop().nowNs();
     group.beganRevision = hub.revision();
     Slice recent = recentSlice(group);
@@ -237,9 +245,11 @@ final class CatchUp {
   private void yieldToWriters(Group group, Slice slice) {
     long nowNs = hub.loop().nowNs();
     long read = slice.to() - slice.from() + 1;
-    double writtenPerRead = (double) (hub.revision() - group.beganRevision) / read;
+    long tookNs = nowNs - group.beganNs;
+    double writtenPerNs =
+        (double) (hub.revision() - group.earlierRevision) / Math.max(1, nowNs - group.earlierNs);
     long pauseNs =
-        (long) Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * writtenPerRead * (nowNs - group.beganNs));
+        (long) Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * (writtenPerNs * tookNs / read) * tookNs);
     pause(group, nowNs + pauseNs, group.beganRevision + read * 2 / 3);
   }
 
