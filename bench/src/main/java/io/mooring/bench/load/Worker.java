@@ -143,12 +143,17 @@ final class Worker {
     if (now != phase || now.stopped) {
       return;
     }
-    while (!idle.isEmpty() && now.nextArrivalNs() - System.nanoTime() <= 0) {
+    while (!idle.isEmpty() && isDue(now, System.nanoTime())) {
       idle.remove().begin(now, takeArrival(now));
     }
     links.forEach(Link::flush);
     long sleepNs = Math.max(SHORTEST_SLEEP_NS, now.nextArrivalNs() - System.nanoTime());
     loop.schedule(() -> startDue(now), sleepNs, TimeUnit.NANOSECONDS);
+  }
+
+  /** A timer that is late must not start what was due after the end of the phase. */
+  private static boolean isDue(Phase now, long nowNs) {
+    return now.nextArrivalNs() - nowNs <= 0 && now.nextArrivalNs() - now.endNs < 0;
   }
 
   private static long takeArrival(Phase now) {
@@ -294,7 +299,7 @@ final class Worker {
         busy = false;
       } else if (!now.hasFixedRate()) {
         begin(now, nowNs);
-      } else if (now.nextArrivalNs() - nowNs <= 0) {
+      } else if (isDue(now, nowNs)) {
         begin(now, takeArrival(now));
       } else {
         busy = false;
