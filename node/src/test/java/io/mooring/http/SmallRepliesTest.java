@@ -35,9 +35,11 @@ class SmallRepliesTest {
       client.send();
       // Once the reply exists, the socket's buffers fill up, as this client does not read yet.
       Awaitility.await().until(() -> member.budget.inFlight() > (long) KEYS * VALUE_BYTES);
+      long revision = member.consensus.view().revision();
       int small = client.open("KV/Put");
       client.message(small, Http2Bytes.END_STREAM, put("k", 1));
       client.send();
+      Awaitility.await().until(() -> member.consensus.view().revision() > revision);
       long before = 0;
       RawHttp2.Frame frame = client.read();
       while (frame.stream() != small || frame.type() != Http2Bytes.DATA) {

@@ -82,7 +82,7 @@ class BenchLoadTest {
     Mix mix = Mix.parse(operations, SPACE);
     Recorder closed = load.run(mix, 0, 0.2, Load.Progress.NONE);
     assertThat(closed.failures()).isEmpty();
-    assertThat(closed.succeededCalls()).isPositive();
+    assertThat(closed.allLatencies().getTotalCount()).isPositive();
   }
 
   @Test
@@ -132,7 +132,7 @@ class BenchLoadTest {
         users.prepare(1);
         Recorder recorder = users.run(Mix.parse("put", SPACE), 0, 0.1, Load.Progress.NONE);
         assertThat(recorder.failures()).isEmpty();
-        assertThat(recorder.succeededCalls()).isPositive();
+        assertThat(recorder.allLatencies().getTotalCount()).isPositive();
       }
     }
   }
@@ -164,7 +164,7 @@ class BenchLoadTest {
       FanOut.Outcome full = fanOut.run(0, 0.3, Load.Progress.NONE);
       assertThat(full.missed()).isZero();
       assertThat(full.failure()).isEmpty();
-      assertThat(full.events()).isPositive();
+      assertThat(full.last().getTotalCount()).isPositive();
       FanOut.Outcome paced = fanOut.run(100, 0.5, Load.Progress.NONE);
       assertThat(paced.missed()).isZero();
       assertThat(paced.first().getTotalCount()).isEqualTo(50);

@@ -177,14 +177,16 @@ public final class ServerProcess implements AutoCloseable {
     Awaitility.await()
         .atMost(START_LIMIT)
         .pollInterval(Duration.ofMillis(20))
-        .failFast(this::failIfEnded)
-        .until(() -> List.of(texts).stream().anyMatch(output()::contains));
-  }
-
-  private void failIfEnded() {
-    if (!isAlive()) {
-      throw new IllegalStateException("ended with " + process.exitValue() + ": " + output());
-    }
+        .until(
+            () -> {
+              boolean ended = !isAlive(); // first: the text may be the last thing that it prints
+              boolean printed = List.of(texts).stream().anyMatch(output()::contains);
+              if (ended && !printed) {
+                throw new IllegalStateException(
+                    "ended with " + process.exitValue() + ": " + output());
+              }
+              return printed;
+            });
   }
 
   /**

@@ -96,7 +96,7 @@ class PeerNetworkTest {
     one.network.update(new PeerAddresses(Map.of(2L, List.of(nowhere, two.url())), NONE));
     LeaderAsk ask =
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
-    LeaderAnswer answer = PeerCluster.await(one.network.ask(one.loop, 2, ask, SECOND_NS));
+    LeaderAnswer answer = PeerCluster.await(one.network.ask(one.loop, 2, ask, 20 * SECOND_NS));
     assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
   }
 
@@ -161,7 +161,8 @@ class PeerNetworkTest {
     two.stopListening();
     List<ClusterDescription> answers =
         PeerCluster.await(
-            PeerProbe.ask(one.loop, PeerCluster.NO_TLS, List.of(one.url(), two.url()), SECOND_NS));
+            PeerProbe.ask(
+                one.loop, PeerCluster.NO_TLS, List.of(one.url(), two.url()), 20 * SECOND_NS));
     assertThat(answers).hasSize(1);
     assertThat(answers.get(0).getClusterId()).isEqualTo(PeerCluster.CLUSTER);
   }

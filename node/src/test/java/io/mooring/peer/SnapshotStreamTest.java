@@ -108,17 +108,24 @@ class SnapshotStreamTest {
   @Test
   void theDelayedEndOfAFailedTransferIsNotReportedForANewerOne() {
     StuckSink sink = receive(1);
+    sink.loadedChunks = Integer.MAX_VALUE;
     connect(one, two.url());
     AtomicInteger ended = new AtomicInteger();
     one.network.sendSnapshot(2, 3, new Endless(), ended::incrementAndGet);
-    await().until(() -> sink.begun.get() == 1);
-    SnapshotMeter sent = meter(one, 2).snapshotsSent();
-    await().pollInterval(Duration.ofMillis(1)).until(() -> sent.failed() == 1);
-    // Within the delay that follows the failure.
-    one.network.sendSnapshot(2, 4, new Endless(), ended::incrementAndGet);
+    // The delay that follows the failure is a timer of the same loop, so it cannot come first.
+    afterFailure(() -> one.network.sendSnapshot(2, 4, new Endless(), ended::incrementAndGet));
     await().until(() -> sink.chunks.get() > 0);
     await().during(Duration.ofMillis(600)).until(() -> ended.get() == 0);
     assertThat(sink.abandoned.get()).isZero();
+  }
+
+  private void afterFailure(Runnable action) {
+    PeerMeter meter = one.network.meters().get(2L);
+    if (meter != null && meter.snapshotsSent().failed() > 0) {
+      action.run();
+    } else {
+      one.loop.timer(1_000_000, () -> afterFailure(action));
+    }
   }
 
   @Test

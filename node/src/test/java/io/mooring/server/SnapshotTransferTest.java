@@ -276,10 +276,15 @@ class SnapshotTransferTest {
     assertThat(two.apply.view().appliedIndex()).isZero();
     // Member 1 ends its transfer, because member 2 is removed from its table.
     one.peer.network.update(new PeerAddresses(Map.of(1L, List.of(one.peer.url())), Set.of(2L)));
+    int[] refusals = {0};
     await()
         .until(
             () -> {
-              three.sendTo(two);
+              if (three.ended.get() > refusals[0]) {
+                refusals[0]++;
+                three.cancelSends(); // forgets the growing delay
+                three.sendTo(two);
+              }
               return two.apply.view().appliedIndex() > 0;
             });
     assertThat(two.content()).isEqualTo(three.content());
