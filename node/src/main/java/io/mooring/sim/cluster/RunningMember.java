@@ -322,8 +322,12 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
         world.settings.syncNs() / 2 + member.random.nextLong(world.settings.syncNs()),
         () -> {
           if (!stopping) {
-            apply.view().engine().sync();
-            syncLater();
+            try {
+              apply.view().engine().sync();
+              syncLater();
+            } catch (EngineException e) {
+              fatal("sync", e);
+            }
           }
         });
   }
