@@ -60,6 +60,7 @@ final class CatchUpBench implements Workload {
         Subject.awaitRest(subjects);
         double without = putRate(subject);
         alone.add(target, without);
+        Subject.awaitRest(subjects); // or the second phase would pay for the first one's writes
         try (HistoryWatch watch = watch(subject)) {
           double with = putRate(subject);
           disturbed.add(target, with);
