@@ -39,41 +39,12 @@ class FullDiskIT {
 
   @TempDir Path temp;
 
-  /**
-   * Wraps a command so that it sees an empty disk at a directory. The disk disappears when the
-   * command ends.
-   */
-  private static List<String> onSmallDisk(Path directory, String size, List<String> command) {
-    List<String> all =
-        new ArrayList<>(
-            List.of(
-                "unshare",
-                "--user",
-                "--map-root-user",
-                "--mount",
-                "sh",
-                "-c",
-                "mount -t tmpfs -o mode=700,size=" + size + " tmpfs \"$0\" && exec \"$@\"",
-                directory.toString()));
-    all.addAll(command);
-    return all;
-  }
-
-  private static boolean canMount(Path directory) throws InterruptedException {
-    try {
-      return new ProcessBuilder(onSmallDisk(directory, "1m", List.of("true"))).start().waitFor()
-          == 0;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
   @ParameterizedTest
   @CsvSource({"lmdb, 150m", "rocksdb, 300m", "memory, 150m"})
   @Covers({"M12", "S20", "F13"})
   void refusesPutsUntilThereIsRoomAndReportsAFullDisk(String engine, String size) throws Exception {
     Path disk = Files.createDirectory(temp.resolve("disk"));
-    assumeTrue(canMount(disk), "no mounts of one's own here");
+    assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
     int port = Tools.freePort();
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.addAll(
@@ -85,7 +56,7 @@ class FullDiskIT {
             "--advertise-client-urls=" + ServerProcess.url(port),
             "--listen-peer-urls=" + ServerProcess.url(Tools.freePort())));
     try (ServerProcess server =
-        ServerProcess.run(onSmallDisk(disk, size, command), Map.of(), port)) {
+        ServerProcess.run(SmallDisk.around(disk, size, command), Map.of(), port)) {
       server.awaitOutput("ready to serve client requests");
       try (RawClient client = new RawClient(port)) {
         for (int round = 0; round < 2; round++) {

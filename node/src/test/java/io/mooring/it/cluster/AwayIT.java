@@ -42,8 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class AwayIT {
 
   private static final int WRITES = Integer.getInteger("away.writes", 5_000);
-  private static final int KEYS = 10_000;
-  private static final int VALUE_BYTES = 400;
+  private static final int KEYS = Integer.getInteger("away.keys", 10_000);
+  private static final int VALUE_BYTES = Integer.getInteger("away.valueBytes", 400);
   private static final int WRITERS = 32;
   private static final int MEMBERS = 3;
 

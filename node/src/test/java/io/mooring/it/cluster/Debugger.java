@@ -52,11 +52,19 @@ final class Debugger implements AutoCloseable {
 
   /** Interrupts the thread of a name, which must exist. */
   void interrupt(String thread) {
-    vm.allThreads().stream()
-        .filter(each -> each.name().equals(thread))
+    thread(thread).interrupt();
+  }
+
+  /** Stops the thread of a name until this debugger is closed. */
+  void suspend(String thread) {
+    thread(thread).suspend();
+  }
+
+  private ThreadReference thread(String name) {
+    return vm.allThreads().stream()
+        .filter(each -> each.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new AssertionError("no thread is named " + thread))
-        .interrupt();
+        .orElseThrow(() -> new AssertionError("no thread is named " + name));
   }
 
   /**

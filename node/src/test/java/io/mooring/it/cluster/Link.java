@@ -1,6 +1,7 @@
 package io.mooring.it.cluster;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 
 /**
  * Controls the traffic in one direction between two members: open, cut or delayed. Proxies ask the
@@ -9,9 +10,10 @@ import java.util.concurrent.TimeUnit;
 final class Link {
 
   private static final long SETTLE_MS = 200;
+  private static final IntToLongFunction NO_DELAY = bytes -> 0;
 
   private boolean cut;
-  private long delayNs;
+  private IntToLongFunction delayMs = NO_DELAY;
   private long passedBytes;
   private int passing;
 
@@ -33,13 +35,18 @@ final class Link {
   /** Reopens the link without a delay and lets blocked bytes continue. */
   synchronized void heal() {
     cut = false;
-    delayNs = 0;
+    delayMs = NO_DELAY;
     notifyAll();
   }
 
   /** Delays all bytes by the given time; later bytes wait behind earlier ones. */
   synchronized void delay(long millis) {
-    delayNs = TimeUnit.MILLISECONDS.toNanos(millis);
+    delay(bytes -> millis);
+  }
+
+  /** Delays each part by milliseconds that depend on its size in bytes, or on chance. */
+  synchronized void delay(IntToLongFunction millis) {
+    delayMs = millis;
   }
 
   /** Returns whether the link is cut. */
@@ -60,9 +67,10 @@ final class Link {
    *
    * @param readNs the time at which the proxy read the bytes
    */
-  synchronized void enter(long readNs) throws InterruptedException {
+  synchronized void enter(long readNs, int byteCount) throws InterruptedException {
+    long delayNs = TimeUnit.MILLISECONDS.toNanos(delayMs.applyAsLong(byteCount));
     while (true) {
-      long waitNs = readNs + delayNs - System.nanoTime();
+      long waitNs = delayMs.equals(NO_DELAY) ? 0 : readNs + delayNs - System.nanoTime();
       if (cut) {
         wait();
       } else if (waitNs > 0) {

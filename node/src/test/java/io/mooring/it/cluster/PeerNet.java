@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -91,6 +92,11 @@ public final class PeerNet implements AutoCloseable {
 
   /** Delays traffic from one member to another. */
   public void delay(int from, int to, long millis) {
+    link(from, to).delay(millis);
+  }
+
+  /** Delays each part of that traffic by a time that depends on its bytes, or on chance. */
+  void delay(int from, int to, IntToLongFunction millis) {
     link(from, to).delay(millis);
   }
 

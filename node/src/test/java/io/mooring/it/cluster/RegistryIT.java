@@ -2,14 +2,23 @@ package io.mooring.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Registry;
+import io.mooring.it.RawClient;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestReporter;
@@ -22,7 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * A service registry on real processes: its leader is killed, then the next one is paused, then the
  * disk of the next one hangs, each time in the middle of a release that changes a fifth of all
- * instances. No watcher may miss an event, and no instance may vanish while it is renewed.
+ * instances. At last another client deletes very many keys. No watcher may miss an event, and no
+ * instance may vanish while it is renewed.
  *
  * <p>{@code -Dregistry.instances=20000 -Dregistry.watchers=2000 -Dregistry.engines=lmdb,rocksdb}
  * sets the extent.
@@ -33,6 +43,7 @@ class RegistryIT {
 
   private static final int INSTANCES = Integer.getInteger("registry.instances", 1_000);
   private static final int WATCHERS = Integer.getInteger("registry.watchers", 100);
+  private static final int DELETED_KEYS = Integer.getInteger("registry.deletedKeys", 20_000);
   private static final int MEMBERS = 3;
   private static final int CHANGES_PER_SECOND = 50;
   private static final int QUIET_SECONDS = 3;
@@ -76,6 +87,7 @@ class RegistryIT {
       during(registry, cluster, cluster::kill9, 0, cluster::restart);
       during(registry, cluster, cluster::pause, PAUSE_SECONDS, cluster::resume);
       during(registry, cluster, disks::hold, HANG_SECONDS, disks::release);
+      during(registry, cluster, leader -> putAndDelete(cluster, leader), 0, leader -> {});
       Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS));
       await(registry.finish());
       reporter.publishEntry(
@@ -103,6 +115,39 @@ class RegistryIT {
     await(registry.change(CHANGES_PER_SECOND, seconds + 1));
     end.strike(leader);
     await(registry.change(CHANGES_PER_SECOND, QUIET_SECONDS));
+  }
+
+  /** Such a delete once stalled all renewals for 20 s, and cost thousands their leases. */
+  private static void putAndDelete(ServerCluster cluster, int member) {
+    try (RawClient client = new RawClient(cluster.clientPorts().get(member), 60_000)) {
+      for (int first = 0; first < DELETED_KEYS; first += 100) {
+        TxnRequest.Builder puts = TxnRequest.newBuilder();
+        for (int key = first; key < first + 100; key++) {
+          PutRequest.Builder put =
+              PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("other/" + key));
+          puts.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        }
+        repeat(
+            () ->
+                client.call("etcdserverpb.KV/Txn", puts.build(), TxnResponse.getDefaultInstance()));
+      }
+      DeleteRangeRequest all =
+          DeleteRangeRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("other/"))
+              .setRangeEnd(ByteString.copyFromUtf8("other0"))
+              .build();
+      repeat(
+          () ->
+              client.call(
+                  "etcdserverpb.KV/DeleteRange", all, DeleteRangeResponse.getDefaultInstance()));
+    }
+  }
+
+  /** On a busy machine the leader may change by itself. */
+  private static void repeat(Supplier<RawClient.Reply<?>> call) {
+    for (int attempt = 1; !call.get().ok(); attempt++) {
+      assertThat(attempt).as("attempts").isLessThan(10);
+    }
   }
 
   private static <T> T await(CompletableFuture<T> future) throws Exception {

@@ -146,7 +146,7 @@ final class TcpProxy implements AutoCloseable {
       if (refusing) {
         throw new IOException("refused");
       }
-      route.forth().enter(System.nanoTime());
+      route.forth().enter(System.nanoTime(), 0);
       route.forth().leave(0);
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
@@ -163,7 +163,7 @@ final class TcpProxy implements AutoCloseable {
     try {
       int count = from.getInputStream().read(chunk);
       while (count >= 0) {
-        link.enter(System.nanoTime());
+        link.enter(System.nanoTime(), count);
         int passed = 0;
         try {
           to.getOutputStream().write(chunk, 0, count);

@@ -1,0 +1,102 @@
+package io.mooring.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
+import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
+import io.mooring.api.etcdserverpb.LeaseStatus;
+import io.mooring.api.testing.Covers;
+import io.mooring.it.RawClient;
+import io.mooring.it.ServerProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** All instances of a registry miss their renewals, and all but one come back. */
+@Tag("faults")
+class ExpiryGuardIT {
+
+  private static final int LEASES = 1_500;
+  private static final int TTL_SECONDS = 20;
+
+  @TempDir Path temp;
+
+  @Test
+  @Covers({"P17", "P18"})
+  void lateInstancesKeepTheirLeasesAndTheDeadOneLosesIt() {
+    List<Program> programs = Stream.of("lmdb", "rocksdb", "memory").map(Program::mooring).toList();
+    try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
+      int leader = cluster.awaitLeader();
+      int leaderPort = cluster.clientPorts().get(leader);
+      try (RawClient client = new RawClient(cluster.clientPorts().get((leader + 1) % 3))) {
+        LongStream.rangeClosed(1, LEASES).parallel().forEach(id -> grant(client, id));
+        renew(client, 1);
+        cluster.process(leader).awaitOutput("leases are not renewed in time");
+        Awaitility.await()
+            .during(Duration.ofSeconds(TTL_SECONDS / 2))
+            .until(() -> metric(leaderPort, "mooring_leases_held") == LEASES);
+        assertThat(leases(client)).hasSize(LEASES);
+
+        renew(client, 2);
+        assertThat(metric(leaderPort, "mooring_leases_saved_total")).isEqualTo(LEASES - 1);
+        Awaitility.await()
+            .until(
+                () -> {
+                  renew(client, 2);
+                  return leases(client).size() < LEASES;
+                });
+        assertThat(leases(client)).hasSize(LEASES - 1).doesNotContain(1L);
+      }
+    }
+  }
+
+  private static void grant(RawClient client, long id) {
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(TTL_SECONDS).build();
+    client
+        .call("etcdserverpb.Lease/LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance())
+        .value();
+  }
+
+  private static void renew(RawClient client, long firstId) {
+    LongStream.rangeClosed(firstId, LEASES)
+        .parallel()
+        .forEach(id -> assertThat(client.keepAlive(id).getTTL()).isEqualTo(TTL_SECONDS));
+  }
+
+  private static List<Long> leases(RawClient client) {
+    return client
+        .call(
+            "etcdserverpb.Lease/LeaseLeases",
+            LeaseLeasesRequest.getDefaultInstance(),
+            LeaseLeasesResponse.getDefaultInstance())
+        .value()
+        .getLeasesList()
+        .stream()
+        .map(LeaseStatus::getID)
+        .toList();
+  }
+
+  private static long metric(int port, String name) {
+    try (InputStream page = URI.create(ServerProcess.url(port) + "/metrics").toURL().openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(name + " "))
+          .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length())))
+          .sum();
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}
