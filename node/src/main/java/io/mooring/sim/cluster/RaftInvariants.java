@@ -179,8 +179,11 @@ final class RaftInvariants {
     world.count("leader");
     world.trace.note("member %d leads in term %d", member.id, term);
     RunningMember life = java.util.Objects.requireNonNull(member.life());
-    quorum(
-        life, "R1 %s leads", votes.getOrDefault(new EntryId(term, member.id), Set.of())::contains);
+    Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
+    if (life.log.hardState().equals(new HardState(term, member.id))) {
+      voted.add(member.id); // the only voter asks nobody, so only its disk shows its vote
+    }
+    quorum(life, "R1 %s leads", voted::contains);
     EntryId last = world.truth.last();
     that(
         last.term() >= term || life.raft.status().lastIndex() >= last.index(),

@@ -268,9 +268,9 @@ enum Mutant {
   UNORDERED_APPLY(
       "the keys of a lease are deleted in the order of a hash set",
       "P25|P11",
-      "machine.LeaseStore",
-      "for (byte[] key : keys) {",
-      "for (byte[] key : new java.util.HashSet<>(keys)) {"),
+      "machine.mvcc.KeyWriter",
+      "for (byte[] key : page) {",
+      "for (byte[] key : new java.util.HashSet<>(page)) {"),
   STALE_PERMISSIONS(
       "the cached permissions of a user outlive a change of its role",
       "M14",
