@@ -26,6 +26,9 @@ final class KeyCounts {
   /** Large stores have larger parts, since each commit copies the numbers of all. */
   private static final int MAX_PARTS_LOG2 = 15;
 
+  /** Empty parts that are kept; beyond this number all of them are dropped. */
+  private static final int MAX_EMPTY_PARTS = 4_096;
+
   /** The first key of each part, which ends where the next one begins. */
   private final byte[][] starts;
 
@@ -314,12 +317,19 @@ final class KeyCounts {
           : new KeyCounts(base.minPartKeys, base.starts, edited, base.end);
     }
 
-    /** Drops parts without keys. The part before each of them then includes it. */
+    /**
+     * Drops the parts that the batch has emptied; the part before each of them then includes it. Of
+     * a long row some stay. Otherwise one part would lie over the tombstones of a whole large
+     * delete, and the step that divides it later would walk them all.
+     */
     private KeyCounts withoutEmptyParts(int[] edited) {
+      boolean keepsSome = Arrays.stream(base.counts).filter(n -> n == 0).count() < MAX_EMPTY_PARTS;
       byte[][] starts = new byte[edited.length][];
       int kept = 0;
+      int inARow = 0;
       for (int i = 0; i < edited.length; i++) {
-        if (i == 0 || edited[i] > 0) {
+        inARow = edited[i] == 0 && base.counts[i] > 0 ? inARow + 1 : 0;
+        if (i == 0 || edited[i] > 0 || (keepsSome && inARow % STEP_PARTS == 0)) {
           starts[kept] = base.starts[i];
           edited[kept++] = edited[i];
         }

@@ -3,6 +3,7 @@ package io.mooring.api.storage.ordered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +61,31 @@ class KeyCountsTest {
     assertThat(stepsToCount(400, 100_000)).isBetween(7, 11);
   }
 
+  /** Dividing such a part walked a million tombstones, and held the apply thread for 0.5 s. */
+  @Test
+  void keysThatComeBackAfterALargeDeleteDoNotAllFallIntoOnePart() {
+    int keys = 40_000;
+    try (MvccEngine engine = new HeapHarness(HeapHarness.tiny(), false).open(config())) {
+      WriteBatch batch = engine.begin();
+      for (int i = 0; i < keys; i++) {
+        batch.put(new Revision(2, i), key(i), 2, 1, 0, new byte[1]);
+      }
+      EngineState state = batch.commit(1, 1, 2, -1);
+      KeyCounts counts = KeyCounts.none(512);
+      try (Snapshot full = engine.snapshot()) {
+        while (counts.hasWork(state)) {
+          counts = counts.advance(full);
+        }
+      }
+      KeyCounts.Editor delete = new KeyCounts.Editor(counts);
+      IntStream.range(0, keys).forEach(i -> delete.add(key(i), -1));
+      KeyCounts.Editor puts = new KeyCounts.Editor(delete.freeze());
+      IntStream.range(0, keys / 20).forEach(i -> puts.add(key(20 * i), 1));
+
+      assertThat(puts.freeze().hasWork(state)).isFalse();
+    }
+  }
+
   /** Returns after how many steps a store that began empty has divided its new keys into parts. */
   private static int stepsToCount(int keys, int valueBytes) {
     try (MvccEngine engine = new HeapHarness(HeapHarness.tiny(), false).open(config())) {
@@ -69,7 +96,7 @@ class KeyCountsTest {
       WriteBatch batch = engine.begin();
       byte[] value = new byte[valueBytes];
       for (int i = 0; i < keys; i++) {
-        byte[] key = ByteBuffer.allocate(4).putInt(i).array();
+        byte[] key = key(i);
         batch.put(new Revision(2, i), key, 2, 1, 0, value);
         editor.add(key, 1);
       }
@@ -149,6 +176,10 @@ class KeyCountsTest {
       }
     }
     return count;
+  }
+
+  private static byte[] key(int number) {
+    return ByteBuffer.allocate(4).putInt(number).array();
   }
 
   /** Keys of different lengths, some of which begin with others. */
