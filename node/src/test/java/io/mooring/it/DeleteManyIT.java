@@ -31,8 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Deletes very many keys in one request, on real threads and engines, and then compacts them.
- * Another client goes on writing. {@code BackgroundDeleteTest} shows that it need not wait, and
- * {@code mooring bench purge} measures how long it does.
+ * Another client goes on writing. {@code mooring bench purge} measures how long it waits.
  */
 @Tag("long")
 class DeleteManyIT {
@@ -62,6 +61,9 @@ class DeleteManyIT {
               () -> call(client, "DeleteRange", all, DeleteRangeResponse.getDefaultInstance()));
       long revision = writeUntil(other, delete);
       assertThat(delete.join().getDeleted()).isEqualTo(KEYS);
+      assertThat(revision - delete.join().getHeader().getRevision())
+          .as("writes that came after the delete and were answered before it")
+          .isGreaterThan(1);
       assertThat(log.take()).anyMatch(line -> line.endsWith("in the background"));
       assertThat(count(client)).isZero();
 
@@ -70,7 +72,7 @@ class DeleteManyIT {
       CompletableFuture<CompactionResponse> compaction =
           CompletableFuture.supplyAsync(
               () -> call(client, "Compact", physical, CompactionResponse.getDefaultInstance()));
-      assertThat(writeUntil(other, compaction)).isGreaterThan(revision);
+      assertThat(writeUntil(other, compaction) - revision).isGreaterThan(2);
       assertThat(compaction).isCompleted();
       assertThat(count(client)).isZero();
     }

@@ -90,8 +90,7 @@ class LeaderLossIT {
         name + ", ms from kill to write",
         standstills + ", " + lostVotes + " times after more than one vote");
     if (name.equals("mooring")) {
-      // A busy machine can spoil most of a few rounds.
-      assertThat(standstills.get(KILLS < 10 ? 0 : KILLS * 99 / 100))
+      assertThat(standstills.get(KILLS < 10 ? KILLS / 2 : KILLS * 99 / 100))
           .as("P23 %s", standstills)
           .isLessThan(3 * ELECTION_TIMEOUT_MS);
     }
