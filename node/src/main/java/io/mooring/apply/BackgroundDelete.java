@@ -153,7 +153,7 @@ final class BackgroundDelete {
   /**
    * Adds a large delete that the preview has applied.
    *
-   * @param reply for the outcome of the real machine; null if nobody waits for that
+   * @param reply receives the outcome of the real machine; null if no call waits for it
    */
   void addLarge(Entry entry, @Nullable Reply<Outcome> reply) {
     add(new Pending(entry, true, reply));

@@ -181,7 +181,7 @@ final class RaftInvariants {
     RunningMember life = java.util.Objects.requireNonNull(member.life());
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
     if (life.log.hardState().equals(new HardState(term, member.id))) {
-      voted.add(member.id); // the only voter asks nobody, so only its disk shows its vote
+      voted.add(member.id); // a single voter sends no request, so only its disk shows its vote
     }
     quorum(life, "R1 %s leads", voted::contains);
     EntryId last = world.truth.last();
