@@ -34,7 +34,7 @@ public record StoreFigures(
     return new StoreFigures(
         Math.max(
             MIN_ALLOCATED_BYTES,
-            view.engine().heapResident()
+            view.engine().base().heapResident()
                 ? stats.heapBytes()
                 : Math.max(stats.diskBytes(), state.logicalBytes())),
         state.logicalBytes(),

@@ -23,6 +23,7 @@ import io.mooring.error.EtcdError;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.hash.StateHash;
+import io.mooring.read.StoreFigures;
 import io.mooring.sim.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -209,6 +210,9 @@ class BackgroundDeleteTest {
     fixture.run();
     assertThat(revoke.result().refusal()).isNull();
     assertThat(keysInView()).isEqualTo(3 * KEYS);
+    assertThat(StoreFigures.of(fixture.driver.view()).allocatedBytes())
+        .as("the reported size is still that of the memory engine's heap")
+        .isEqualTo(Math.max(4096, fixture.engine.stats().heapBytes()));
     ExpireLeases.Builder second =
         ExpireLeases.newBuilder().setTerm(1).setAsOf(Long.MAX_VALUE).addIds(2);
     Future<Outcome> expiry = fixture.add(Command.newBuilder().setExpireLeases(second).build());
