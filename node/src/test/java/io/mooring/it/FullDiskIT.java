@@ -9,8 +9,6 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,7 +68,10 @@ class FullDiskIT {
           Awaitility.await()
               .atMost(LIMIT)
               .untilAsserted(
-                  () -> assertThat(put(client, 0)).as(server.output()).isEqualTo(Status.OK));
+                  () ->
+                      assertThat(SmallDisk.putMebibyte(client, 0))
+                          .as(server.output())
+                          .isEqualTo(Status.OK));
         }
         takeAllSpace(Path.of("/proc/" + server.pid() + "/root" + disk.resolve("other")));
         writeToLog(client);
@@ -88,24 +88,13 @@ class FullDiskIT {
   /** Puts values until there is no space for them; returns the number of stored values. */
   private static int fill(RawClient client) {
     for (int i = 0; i < MOST_VALUES; i++) {
-      Status status = put(client, i);
+      Status status = SmallDisk.putMebibyte(client, i);
       if (!status.isOk()) {
         assertThat(status.getDescription()).isEqualTo("etcdserver: mvcc: database space exceeded");
         return i;
       }
     }
     return MOST_VALUES;
-  }
-
-  private static Status put(RawClient client, int number) {
-    byte[] value = new byte[VALUE_BYTES];
-    new Random(number).nextBytes(value); // random, because engines compress
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k" + number))
-            .setValue(ByteString.copyFrom(value))
-            .build();
-    return client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).status();
   }
 
   private static void cleanUp(RawClient client) {

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** A parsed metrics page. */
-final class MetricsPage {
+public final class MetricsPage {
 
   private final Map<String, String> types = new TreeMap<>();
   private final Map<String, Double> values = new TreeMap<>();
@@ -30,7 +30,7 @@ final class MetricsPage {
   }
 
   /** Fetches the page of a server. */
-  static MetricsPage of(int port) {
+  public static MetricsPage of(int port) {
     return new MetricsPage(get(port, "/metrics"));
   }
 
@@ -67,7 +67,7 @@ final class MetricsPage {
   }
 
   /** Returns the value of one series, exactly as the page prints it. */
-  double value(String series) {
+  public double value(String series) {
     Double value = values.get(series);
     if (value == null) {
       throw new AssertionError("no series " + series);

@@ -1,11 +1,16 @@
 package io.mooring.it;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 
-/** Gives a process an empty disk of its own, where Linux allows a user to mount one. */
+/** Gives a process an empty disk of its own, where Linux allows that, and fills it. */
 public final class SmallDisk {
 
   private SmallDisk() {}
@@ -30,6 +35,18 @@ public final class SmallDisk {
                 directory.toString()));
     all.addAll(command);
     return all;
+  }
+
+  /** Puts a mebibyte under the key of a number. It is random, because engines compress. */
+  public static Status putMebibyte(RawClient client, int number) {
+    byte[] value = new byte[1 << 20];
+    new Random(number).nextBytes(value);
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k" + number))
+            .setValue(ByteString.copyFrom(value))
+            .build();
+    return client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).status();
   }
 
   /** Returns whether this user can mount a disk at a directory. */

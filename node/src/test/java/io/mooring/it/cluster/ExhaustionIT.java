@@ -9,8 +9,6 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.RawClient;
 import io.mooring.it.SmallDisk;
@@ -21,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -40,7 +37,6 @@ class ExhaustionIT {
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
   private static final String OK = "answered";
   private static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
-  private static final int VALUE_BYTES = 1 << 20;
   private static final int KEYS = 20;
   private static final int WRITERS = 100;
   private static final int HEAP_MIB = 512;
@@ -144,19 +140,10 @@ class ExhaustionIT {
 
   /** Returns {@link #OK}, or the error. */
   private static String put(RawClient client, int number) {
-    byte[] value = new byte[VALUE_BYTES];
-    new Random(number).nextBytes(value); // random, because engines compress
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k" + number))
-            .setValue(ByteString.copyFrom(value))
-            .build();
-    RawClient.Reply<PutResponse> reply =
-        client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance());
-    return reply.ok() ? OK : errorOf(reply.status());
-  }
-
-  private static String errorOf(Status status) {
+    Status status = SmallDisk.putMebibyte(client, number);
+    if (status.isOk()) {
+      return OK;
+    }
     String text = String.valueOf(status.getDescription());
     return text.startsWith("etcdserver: ") ? text : status.getCode().toString();
   }

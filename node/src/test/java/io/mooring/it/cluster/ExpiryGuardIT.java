@@ -8,12 +8,8 @@ import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.testing.Covers;
+import io.mooring.it.MetricsPage;
 import io.mooring.it.RawClient;
-import io.mooring.it.ServerProcess;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,11 +42,12 @@ class ExpiryGuardIT {
         cluster.process(leader).awaitOutput("leases are not renewed in time");
         Awaitility.await()
             .during(Duration.ofSeconds(TTL_SECONDS / 2))
-            .until(() -> metric(leaderPort, "mooring_leases_held") == LEASES);
+            .until(() -> MetricsPage.of(leaderPort).value("mooring_leases_held") == LEASES);
         assertThat(leases(client)).hasSize(LEASES);
 
         renew(client, 2);
-        assertThat(metric(leaderPort, "mooring_leases_saved_total")).isEqualTo(LEASES - 1);
+        assertThat(MetricsPage.of(leaderPort).value("mooring_leases_saved_total"))
+            .isEqualTo(LEASES - 1);
         Awaitility.await()
             .until(
                 () -> {
@@ -86,17 +83,5 @@ class ExpiryGuardIT {
         .stream()
         .map(LeaseStatus::getID)
         .toList();
-  }
-
-  private static long metric(int port, String name) {
-    try (InputStream page = URI.create(ServerProcess.url(port) + "/metrics").toURL().openStream()) {
-      return new String(page.readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .filter(line -> line.startsWith(name + " "))
-          .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length())))
-          .sum();
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
-    }
   }
 }
