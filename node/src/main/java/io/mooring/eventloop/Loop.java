@@ -19,7 +19,7 @@ public interface Loop {
    */
   Timer timer(long delayNs, Runnable task);
 
-  /** Creates a promise whose future calls its listeners on this loop. */
+  /** Creates a promise whose future calls its listeners on this loop, in their order. */
   <T> Promise<T> promise();
 
   /** Returns whether the caller runs on this loop. */

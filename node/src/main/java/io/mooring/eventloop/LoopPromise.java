@@ -6,18 +6,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A promise for loops that are no Vert.x context. Any thread may complete it; the listeners of its
- * future run on the loop.
+ * The promise of a {@link Loop}. Any thread may complete it, but its future completes in a task of
+ * the loop, so the listeners that the loop adds run in the order in which it added them.
+ *
+ * <p>A promise of Vert.x alone does not keep that order. When another thread completes it between
+ * two calls of {@code onSuccess}, the first listener is queued and the second runs at once.
  */
 public final class LoopPromise<T> implements Promise<T> {
 
   private final Loop loop;
-  private final Promise<T> inner = Promise.promise();
+  private final Promise<T> inner;
   private final AtomicBoolean completed = new AtomicBoolean();
 
   /** Creates a promise whose future calls its listeners on a loop. */
   public LoopPromise(Loop loop) {
+    this(loop, Promise.promise());
+  }
+
+  /** Wraps the promise of the loop's Vert.x context. */
+  LoopPromise(Loop loop, Promise<T> inner) {
     this.loop = loop;
+    this.inner = inner;
   }
 
   @Override

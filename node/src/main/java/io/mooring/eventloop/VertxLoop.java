@@ -99,7 +99,7 @@ public final class VertxLoop implements Loop {
 
   @Override
   public <T> Promise<T> promise() {
-    return context.promise();
+    return new LoopPromise<>(this, context.promise());
   }
 
   @Override

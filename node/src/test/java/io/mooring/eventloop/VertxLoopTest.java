@@ -2,11 +2,14 @@ package io.mooring.eventloop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +30,27 @@ class VertxLoopTest {
           });
       assertThat(done.get(10, TimeUnit.SECONDS)).isTrue();
       assertThat(order).containsExactly("first", "second");
+    } finally {
+      vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+    }
+  }
+
+  /** A snapshot never began to flow when the second of its two listeners ran first. */
+  @Test
+  void listenersRunInOrderAlthoughAnotherThreadCompletesBetweenThem() throws Exception {
+    Vertx vertx = Vertx.vertx();
+    try {
+      VertxLoop loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+      BlockingQueue<String> order = new LinkedBlockingQueue<>();
+      loop.execute(
+          () -> {
+            Promise<Void> promise = loop.promise();
+            promise.future().onSuccess(done -> order.add("first"));
+            CompletableFuture.runAsync(promise::complete).join();
+            promise.future().onSuccess(done -> order.add("second"));
+          });
+      assertThat(order.poll(10, TimeUnit.SECONDS)).isEqualTo("first");
+      assertThat(order.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
     } finally {
       vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
     }
