@@ -217,6 +217,12 @@ public final class Limits {
    */
   public static final long HELD_LOG_BYTES = 1L << 30;
 
+  /** Records that one outgoing snapshot has read and not sent yet. */
+  public static final long READ_AHEAD_BYTES = 64L << 20;
+
+  /** A small heap lowers {@link #READ_AHEAD_BYTES} to this part of it. */
+  public static final int READ_AHEAD_BYTES_HEAP_PART = 64;
+
   /** Bytes of snapshots that a leader sends to members in a second: half of a gigabit link. */
   public static final long SNAPSHOT_SEND_RATE_BYTES = 64L << 20;
 

@@ -8,12 +8,15 @@ import io.mooring.http.ClientConnections;
 import io.mooring.http.TlsOnPlaintextDetector;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.raft.RaftVerticle;
+import io.mooring.snapshot.SnapshotService;
 import io.mooring.tls.HandshakeLimit;
 import io.vertx.core.Deployable;
 import io.vertx.core.Vertx;
 import io.vertx.core.transport.Transport;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -29,7 +32,8 @@ import java.util.concurrent.TimeUnit;
  *   apply         runs the state machine and commits to the engine
  *   delete        deletes large ranges, while the apply thread goes on
  *   prefetch      read keys ahead of the apply thread, only while the store is cold
- *   transfer      reads snapshots for other members, and loads theirs
+ *   transfer      prepares snapshots for other members, and loads theirs
+ *   range-reader  read the ranges of those snapshots, only while one is sent
  * </pre>
  *
  * Tasks on an event loop never block; tasks on the other threads may.
@@ -49,7 +53,8 @@ final class Loops {
   private final ThreadLoop apply;
   private final ThreadLoop delete;
   private final ThreadLoop transfer;
-  private final ThreadPoolExecutor prefetch = prefetchThreads();
+  private final ThreadPoolExecutor prefetch;
+  private final ThreadPoolExecutor rangeReaders;
 
   private Loops(
       Vertx vertx,
@@ -67,6 +72,11 @@ final class Loops {
     this.apply = new ThreadLoop("apply", fatal);
     this.delete = new ThreadLoop("delete", fatal);
     this.transfer = new ThreadLoop("transfer", fatal);
+    this.prefetch =
+        pool("prefetch", Prefetcher.THREADS, new ArrayBlockingQueue<>(Prefetcher.THREADS), fatal);
+    // Each range has at most one task, which bounds the queue.
+    this.rangeReaders =
+        pool("range-reader", SnapshotService.PARALLEL_RANGES, new LinkedBlockingQueue<>(), fatal);
   }
 
   /**
@@ -93,18 +103,23 @@ final class Loops {
     return new Loops(vertx, connections, tlsOnPlaintext, clientLoops, fatal);
   }
 
-  /** The threads start with their first task, and end after a minute without one. */
-  private static ThreadPoolExecutor prefetchThreads() {
+  /**
+   * Returns a pool whose threads start with their first task, and end after a minute without one. A
+   * full queue drops its oldest task.
+   */
+  private static ThreadPoolExecutor pool(
+      String name, int threads, BlockingQueue<Runnable> queue, FatalHandler fatal) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
-            Prefetcher.THREADS,
-            Prefetcher.THREADS,
+            threads,
+            threads,
             1,
             TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(Prefetcher.THREADS),
+            queue,
             task -> {
-              Thread thread = new Thread(task, "prefetch");
+              Thread thread = new Thread(task, name);
               thread.setDaemon(true);
+              thread.setUncaughtExceptionHandler((failed, cause) -> fatal.fatal(name, cause));
               return thread;
             },
             new ThreadPoolExecutor.DiscardOldestPolicy());
@@ -177,10 +192,15 @@ final class Loops {
     return transfer;
   }
 
+  Executor rangeReaders() {
+    return rangeReaders;
+  }
+
   /** Ends the threads after their remaining tasks, and then the event loops. */
   void close() {
     prefetch.shutdown();
     transfer.close();
+    rangeReaders.shutdown();
     delete.close();
     apply.close();
     log.close();

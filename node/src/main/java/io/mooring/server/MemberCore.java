@@ -124,6 +124,7 @@ final class MemberCore {
     SnapshotService transfers =
         new SnapshotService(
             loops.transfer(),
+            loops.rangeReaders(),
             apply,
             storage.engineDirectories(),
             storage::openEngine,

@@ -1,10 +1,8 @@
 package io.mooring.snapshot;
 
-import io.mooring.api.storage.EngineException;
-import io.mooring.api.storage.MvccEngine;
-import io.mooring.api.storage.PinRegistry;
-import io.mooring.api.storage.Snapshot;
-import io.mooring.api.storage.transfer.TransferWriter;
+import io.mooring.api.storage.PinRegistry.Pin;
+import io.mooring.api.storage.transfer.ChunkEncoder;
+import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.ViewSnapshot;
 import io.mooring.base.Limits;
@@ -18,26 +16,21 @@ import io.mooring.raft.core.SnapshotMetadata;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads this member's state in chunks, for another member.
  *
- * <p>A transfer may take hours, but an engine snapshot that stays open for so long would keep the
- * engine from reusing its pages. The reader therefore replaces its engine snapshot every {@link
- * #ENGINE_SNAPSHOT_NS}. A pin keeps the compacted revisions that it still has to read. Each chunk
- * extends the pin; when the receiver takes no chunk for {@link #PIN_NS}, everything is released.
+ * <p>{@link ReadAhead} reads the records. A pin keeps the compacted revisions that it still has to
+ * read. Each chunk extends the pin; when the receiver takes no chunk for {@link #PIN_NS},
+ * everything is released.
  *
  * <p>All transfers together read at a limited rate, which leaves disk and network to the clients.
  */
 final class OutgoingSnapshot implements SnapshotSource {
-
-  /** Size of a chunk; a longer record makes a longer chunk. */
-  static final int CHUNK_BYTES = 64 << 10;
-
-  /** Time after which an engine snapshot is replaced by a new one. */
-  private static final long ENGINE_SNAPSHOT_NS = TimeUnit.SECONDS.toNanos(5);
 
   /**
    * Time without a request for a chunk after which the snapshot is released. Far above the time
@@ -49,16 +42,19 @@ final class OutgoingSnapshot implements SnapshotSource {
   private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final String OWNER = "transfer to a member";
+  private static final String RELEASED = "the snapshot was released";
 
   private final Loop work;
+  private final Executor readers;
   private final ApplyDriver apply;
   private volatile long bytesPerSecond = Limits.SNAPSHOT_SEND_RATE_BYTES;
 
   /** When the rate allows the next chunk of any transfer. The transfer loop's. */
   private long nextChunkNs;
 
-  OutgoingSnapshot(Loop work, ApplyDriver apply) {
+  OutgoingSnapshot(Loop work, Executor readers, ApplyDriver apply) {
     this.work = work;
+    this.readers = readers;
     this.apply = apply;
     this.nextChunkNs = work.nowNs();
   }
@@ -75,7 +71,8 @@ final class OutgoingSnapshot implements SnapshotSource {
   private long delayNs(int chunkBytes) {
     long nowNs = work.nowNs();
     long waitNs = Math.max(-BURST_NS, nextChunkNs - nowNs);
-    long costNs = TimeUnit.SECONDS.toNanos(Math.max(CHUNK_BYTES, chunkBytes)) / bytesPerSecond;
+    long costNs =
+        TimeUnit.SECONDS.toNanos(Math.max(ReadAhead.CHUNK_BYTES, chunkBytes)) / bytesPerSecond;
     nextChunkNs = nowNs + waitNs + costNs;
     return waitNs;
   }
@@ -83,20 +80,32 @@ final class OutgoingSnapshot implements SnapshotSource {
   @Override
   public Future<Opened> open(Loop caller) {
     Promise<Opened> promise = caller.promise();
+    freeze(caller, promise);
+    return promise.future();
+  }
+
+  private void freeze(Loop caller, Promise<Opened> promise) {
     apply
         .freeze(work)
         .onFailure(promise::tryFail)
-        .onSuccess(
-            frozen -> {
-              Membership members = frozen.view().membership();
-              if (members.voters().isEmpty()) {
-                frozen.close();
-                promise.tryFail("this member does not know its cluster yet");
-              } else {
-                promise.tryComplete(new Reader(caller, frozen, members));
-              }
-            });
-    return promise.future();
+        .onSuccess(frozen -> pin(caller, frozen, promise));
+  }
+
+  private void pin(Loop caller, ViewSnapshot frozen, Promise<Opened> promise) {
+    View view = frozen.view();
+    if (view.membership().voters().isEmpty()) {
+      frozen.close();
+      promise.tryFail("this member does not know its cluster yet");
+      return;
+    }
+    long oldestRevision = Math.max(1, view.compactRevision());
+    Pin pin = apply.pins().tryPin(view.engine(), oldestRevision, OWNER, work.nowNs() + PIN_NS);
+    if (pin == null) { // a compaction has come in between
+      frozen.close();
+      freeze(caller, promise);
+    } else {
+      promise.tryComplete(new Reader(caller, frozen, pin));
+    }
   }
 
   /** One transfer. Its mutable fields are confined to the transfer loop. */
@@ -104,30 +113,28 @@ final class OutgoingSnapshot implements SnapshotSource {
     private final SnapshotMetadata metadata;
     private final long leastBytes;
     private final Loop caller;
-    private final MvccEngine engine;
-    private final TransferWriter writer;
-    private final PinRegistry.@Nullable Pin pin;
+    private final Pin pin;
+    private final ReadAhead ranges;
+    private final ChunkEncoder encoder = new ChunkEncoder();
     private long deadlineNs;
-    private Snapshot snapshot;
+    private boolean headerSent;
+    private boolean endSent;
     private boolean closed;
 
-    Reader(Loop caller, ViewSnapshot frozen, Membership members) {
+    Reader(Loop caller, ViewSnapshot frozen, Pin pin) {
       View view = frozen.view();
+      Membership members = view.membership();
       this.caller = caller;
-      this.engine = view.engine();
-      this.snapshot = frozen.snapshot();
-      this.writer = new TransferWriter(snapshot);
-      this.deadlineNs = work.nowNs() + PIN_NS;
-      // Null when a compaction came in between; then the first engine snapshot is used to the end.
-      long oldestRevision = Math.max(1, view.compactRevision());
-      this.pin = apply.pins().tryPin(engine, oldestRevision, OWNER, deadlineNs);
+      this.pin = pin;
       this.metadata =
           new SnapshotMetadata(
               new EntryId(view.appliedIndex(), view.appliedTerm()),
               new Configuration(members.voters(), List.of(), members.learners()));
       // All data is sent, and a few bytes more with each record.
-      this.leastBytes = snapshot.state().logicalBytes();
-      scheduleRenewal();
+      this.leastBytes = frozen.snapshot().state().logicalBytes();
+      this.ranges = new ReadAhead(work, readers, view.engine(), frozen.snapshot());
+      this.deadlineNs = work.nowNs() + PIN_NS;
+      work.timer(PIN_NS, this::checkDeadline);
     }
 
     @Override
@@ -144,29 +151,45 @@ final class OutgoingSnapshot implements SnapshotSource {
     public Future<byte @Nullable []> next() {
       Promise<byte @Nullable []> promise = caller.promise();
       work.execute(
-          () -> {
-            if (closed) {
-              promise.tryFail("the snapshot was released");
-              return;
-            }
-            deadlineNs = work.nowNs() + PIN_NS;
-            if (pin != null) {
-              pin.extend(deadlineNs);
-            }
-            try {
-              byte[] chunk = writer.nextChunk(CHUNK_BYTES);
-              long delayNs = chunk == null ? 0 : delayNs(chunk.length);
-              if (delayNs > 0) {
-                work.timer(delayNs, () -> promise.tryComplete(chunk));
-              } else {
-                promise.tryComplete(chunk);
-              }
-            } catch (EngineException e) {
-              release();
-              promise.tryFail(e);
-            }
-          });
+          () ->
+              nextChunk()
+                  .onSuccess(chunk -> deliver(chunk, promise))
+                  .onFailure(
+                      cause -> {
+                        release();
+                        promise.tryFail(cause);
+                      }));
       return promise.future();
+    }
+
+    private Future<byte @Nullable []> nextChunk() {
+      if (closed) {
+        return Future.failedFuture(RELEASED);
+      }
+      deadlineNs = work.nowNs() + PIN_NS;
+      pin.extend(deadlineNs);
+      if (!headerSent) {
+        headerSent = true;
+        return Future.succeededFuture(encoder.header());
+      }
+      return endSent ? Future.succeededFuture() : ranges.next().compose(this::encode);
+    }
+
+    private Future<byte @Nullable []> encode(@Nullable RecordBuffer records) {
+      if (pin.broken()) { // a compaction may have removed what these records should contain
+        return Future.failedFuture(RELEASED);
+      }
+      endSent = records == null;
+      return Future.succeededFuture(records == null ? encoder.end() : encoder.chunk(records));
+    }
+
+    private void deliver(byte @Nullable [] chunk, Promise<byte @Nullable []> promise) {
+      long delayNs = chunk == null ? 0 : delayNs(chunk.length);
+      if (delayNs > 0) {
+        work.timer(delayNs, () -> promise.tryComplete(chunk));
+      } else {
+        promise.tryComplete(chunk);
+      }
     }
 
     @Override
@@ -174,40 +197,20 @@ final class OutgoingSnapshot implements SnapshotSource {
       work.execute(this::release);
     }
 
-    private void scheduleRenewal() {
-      work.timer(ENGINE_SNAPSHOT_NS, this::renewEngineSnapshot);
-    }
-
-    private void renewEngineSnapshot() {
-      if (closed) {
-        return;
-      }
-      if (work.nowNs() - deadlineNs >= 0 || (pin != null && pin.broken())) {
+    private void checkDeadline() {
+      long leftNs = deadlineNs - work.nowNs();
+      if (leftNs <= 0) {
         release(); // the next chunk fails
-        return;
+      } else if (!closed) {
+        work.timer(leftNs, this::checkDeadline);
       }
-      if (pin != null && writer.canContinue()) {
-        try {
-          Snapshot fresh = engine.snapshot();
-          writer.continueOn(fresh);
-          snapshot.close();
-          snapshot = fresh;
-        } catch (EngineException e) {
-          release();
-          return;
-        }
-      }
-      scheduleRenewal();
     }
 
     private void release() {
       if (!closed) {
         closed = true;
-        writer.close();
-        snapshot.close();
-        if (pin != null) {
-          pin.close();
-        }
+        ranges.end(new CancellationException(RELEASED));
+        pin.close();
       }
     }
   }

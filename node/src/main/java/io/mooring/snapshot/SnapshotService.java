@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * for reads that still use an older view; then it is closed and its directory deleted.
  */
 public final class SnapshotService implements SnapshotTransport {
+
+  /** Number of ranges that a transfer reads at the same time, each on a thread. */
+  public static final int PARALLEL_RANGES = 8;
 
   /** Time for which a replaced engine can still be read. */
   static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
@@ -77,11 +81,13 @@ public final class SnapshotService implements SnapshotTransport {
    * Creates the service.
    *
    * @param work the transfer loop; its tasks may block for long
+   * @param readers reads the ranges of outgoing snapshots; never refuses a task
    * @param apply writes to the live engine
    * @param listener listener of the live engine, whichever that is
    */
   public SnapshotService(
       Loop work,
+      Executor readers,
       ApplyDriver apply,
       EngineDirectories directories,
       Opener opener,
@@ -94,7 +100,7 @@ public final class SnapshotService implements SnapshotTransport {
     this.opener = opener;
     this.memberListener = listener;
     this.carrier = carrier;
-    this.outgoing = new OutgoingSnapshot(work, apply);
+    this.outgoing = new OutgoingSnapshot(work, readers, apply);
     this.incoming = new IncomingSnapshot(work, this::openStandby, carrier::received, meter);
   }
 

@@ -32,6 +32,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
@@ -78,7 +79,9 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
     MvccEngine engine = open(directories.live(), listener, 0);
     apply = new ApplyDriver(applyLoop, engine, pins, view -> {}, this::fault);
     apply.start();
-    snapshots = new SnapshotService(work, apply, directories, this::open, listener, this);
+    snapshots =
+        new SnapshotService(
+            work, ForkJoinPool.commonPool(), apply, directories, this::open, listener, this);
     peer.network.receiveSnapshots(snapshots.sink());
   }
 
@@ -129,12 +132,12 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
 
   /** Returns a digest of everything in the engine. */
   byte[] content() {
-    try (Snapshot snapshot = apply.view().engine().snapshot();
-        TransferWriter writer = new TransferWriter(snapshot)) {
+    try (Snapshot snapshot = apply.view().engine().snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, 1 << 16);
       List<byte[]> chunks = new ArrayList<>();
-      for (byte[] next = writer.nextChunk(1 << 16); next != null; ) {
+      for (byte[] next = writer.nextChunk(); next != null; ) {
         chunks.add(next);
-        next = writer.nextChunk(1 << 16);
+        next = writer.nextChunk();
       }
       return writer.contentDigest();
     }

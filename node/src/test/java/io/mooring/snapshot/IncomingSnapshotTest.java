@@ -47,9 +47,9 @@ class IncomingSnapshotTest implements EngineDirectories {
     sender.add(Commands.found(1));
     sender.add(Commands.put("key", "value"));
     sender.run();
-    try (Snapshot snapshot = sender.engine.snapshot();
-        TransferWriter writer = new TransferWriter(snapshot)) {
-      for (byte[] chunk = writer.nextChunk(1); chunk != null; chunk = writer.nextChunk(1)) {
+    try (Snapshot snapshot = sender.engine.snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, 1);
+      for (byte[] chunk = writer.nextChunk(); chunk != null; chunk = writer.nextChunk()) {
         chunks.add(chunk);
       }
     }

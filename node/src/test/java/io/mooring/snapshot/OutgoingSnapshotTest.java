@@ -25,17 +25,19 @@ class OutgoingSnapshotTest {
   @TempDir private Path directory;
   private ApplyFixture member;
   private SimLoop work;
+  private SimLoop readers;
   private SimLoop caller;
 
   @BeforeEach
   void fill() {
     member = new ApplyFixture(directory);
     work = member.scheduler.loop("transfer");
+    readers = member.scheduler.loop("range-reader");
     caller = member.scheduler.loop("peer");
     member.driver.start();
     member.add(Commands.found(1));
     for (int i = 0; i < 30; i++) {
-      member.add(Commands.put("key" + i, new byte[OutgoingSnapshot.CHUNK_BYTES / 2], 0));
+      member.add(Commands.put("key" + i, new byte[ReadAhead.CHUNK_BYTES / 2], 0));
     }
     member.run();
   }
@@ -47,7 +49,7 @@ class OutgoingSnapshotTest {
   }
 
   private Opened open() {
-    return result(new OutgoingSnapshot(work, member.driver).open(caller));
+    return result(new OutgoingSnapshot(work, readers::execute, member.driver).open(caller));
   }
 
   private <T> T result(Future<T> future) {
@@ -86,8 +88,8 @@ class OutgoingSnapshotTest {
 
   @Test
   void allTransfersShareOneRate() {
-    OutgoingSnapshot source = new OutgoingSnapshot(work, member.driver);
-    source.limitRate(10L * OutgoingSnapshot.CHUNK_BYTES);
+    OutgoingSnapshot source = new OutgoingSnapshot(work, readers::execute, member.driver);
+    source.limitRate(10L * ReadAhead.CHUNK_BYTES);
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     pass(1); // idle time is not saved up

@@ -102,12 +102,12 @@ class EngineTransferTest {
 
   /** Writes the stream of an engine, and returns the digest of its content. */
   private static byte[] write(MvccEngine engine, List<byte[]> stream) {
-    try (Snapshot snapshot = engine.snapshot();
-        TransferWriter writer = new TransferWriter(snapshot)) {
-      byte[] chunk = writer.nextChunk(CHUNK_BYTES);
+    try (Snapshot snapshot = engine.snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, CHUNK_BYTES);
+      byte[] chunk = writer.nextChunk();
       while (chunk != null) {
         stream.add(chunk);
-        chunk = writer.nextChunk(CHUNK_BYTES);
+        chunk = writer.nextChunk();
       }
       return writer.contentDigest();
     }

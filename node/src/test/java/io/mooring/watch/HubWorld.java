@@ -123,11 +123,9 @@ public final class HubWorld {
   private MvccEngine copy(PinRegistry pinned) {
     MvccEngine created = open(pinned);
     try (Snapshot snapshot = engine.snapshot();
-        TransferWriter writer = new TransferWriter(snapshot);
         TransferReader reader = TransferReader.into(created)) {
-      for (byte[] chunk = writer.nextChunk(1 << 16);
-          chunk != null;
-          chunk = writer.nextChunk(1 << 16)) {
+      TransferWriter writer = new TransferWriter(snapshot, 1 << 16);
+      for (byte[] chunk = writer.nextChunk(); chunk != null; chunk = writer.nextChunk()) {
         reader.accept(chunk);
       }
       reader.finish();

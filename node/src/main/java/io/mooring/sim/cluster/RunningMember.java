@@ -155,6 +155,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     states =
         new SnapshotService(
             transferLoop,
+            this::readRange,
             apply,
             member.shelf,
             (directory, listener, bytes) -> openEngine(directory, listener),
@@ -303,6 +304,11 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     leases.start();
     corruption.start();
     pinExpiry.start();
+  }
+
+  /** Reads a part of a snapshot after a random time, so that its ranges overtake each other. */
+  private void readRange(Runnable task) {
+    readerLoop.timer(member.random.nextLong(Settings.MS), task);
   }
 
   private boolean offerRead(Runnable task) {

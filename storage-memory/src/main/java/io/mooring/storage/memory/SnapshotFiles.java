@@ -18,7 +18,6 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshot files of a directory. Each file is a transfer stream, named after its applied index.
@@ -97,9 +96,9 @@ final class SnapshotFiles {
     String index = HexFormat.of().toHexDigits(snapshot.state().appliedIndex());
     Path temporary = directory.resolve(index + TEMPORARY);
     Path complete = directory.resolve(index + SUFFIX);
-    try (FileChannel channel = disk.create(temporary);
-        TransferWriter writer = TransferWriter.ofFile(snapshot)) {
-      for (byte[] chunk = next(writer); chunk != null; chunk = next(writer)) {
+    try (FileChannel channel = disk.create(temporary)) {
+      TransferWriter writer = TransferWriter.ofFile(snapshot, CHUNK_BYTES);
+      for (byte[] chunk = writer.nextChunk(); chunk != null; chunk = writer.nextChunk()) {
         disk.write(channel, ByteBuffer.wrap(chunk));
         unfinishedBytes = channel.position();
       }
@@ -117,10 +116,6 @@ final class SnapshotFiles {
     disk.forceDirectory(directory);
     prune();
     unfinishedBytes = 0;
-  }
-
-  private static byte @Nullable [] next(TransferWriter writer) {
-    return writer.nextChunk(CHUNK_BYTES);
   }
 
   /**

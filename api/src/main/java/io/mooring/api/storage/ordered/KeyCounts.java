@@ -5,7 +5,9 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -179,6 +181,22 @@ final class KeyCounts {
       }
     }
     return count;
+  }
+
+  /**
+   * Returns starts of parts with at least so many keys between them, as far as they are counted.
+   */
+  List<byte[]> splitKeys(long rangeKeys) {
+    List<byte[]> keys = new ArrayList<>();
+    long inRange = 0;
+    for (int part = 0; part < starts.length; part++) {
+      if (inRange >= rangeKeys) {
+        keys.add(starts[part]);
+        inRange = 0;
+      }
+      inRange += counts[part];
+    }
+    return keys;
   }
 
   /** Returns whether {@link #advance} has something to do. */

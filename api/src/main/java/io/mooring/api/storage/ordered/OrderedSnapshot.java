@@ -4,6 +4,7 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A read view of one commit: a heap state and a store view, which later commits do not change. */
@@ -91,6 +92,11 @@ final class OrderedSnapshot extends StoreReads implements Snapshot {
   @Override
   public long count(byte[] from, byte @Nullable [] to, long atRevision) {
     return heap.counts().count(this, newestMain(), from, to, readable(atRevision));
+  }
+
+  @Override
+  public List<byte[]> splitKeys(long rangeKeys) {
+    return heap.counts().splitKeys(rangeKeys);
   }
 
   private void checkOpen() {

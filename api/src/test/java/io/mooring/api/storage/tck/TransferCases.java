@@ -10,6 +10,9 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
+import io.mooring.api.storage.transfer.ChunkEncoder;
+import io.mooring.api.storage.transfer.RecordBuffer;
+import io.mooring.api.storage.transfer.RecordRange;
 import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.api.testing.Covers;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** Transfers the content of the engine under test into another engine of the same kind. */
@@ -96,54 +100,82 @@ abstract class TransferCases extends ConcurrencyCases {
     }
     store.commit(compactRevision);
     engine().sync();
-    List<byte[]> stream = new ArrayList<>();
-    try (Snapshot snapshot = engine().snapshot();
-        TransferWriter writer = new TransferWriter(snapshot)) {
-      byte[] chunk;
-      while ((chunk = writer.nextChunk(Integer.MAX_VALUE)) != null) {
-        stream.add(chunk);
-        if (writer.canContinue()) {
-          writer.continueOn(snapshot);
-        }
-      }
-    }
-    assertThat(stream).hasSize(engine().heapResident() ? 2 : 4);
+    List<byte[]> stream = write(Integer.MAX_VALUE);
+    assertThat(stream).hasSize(engine().heapResident() ? 3 : 5); // with the header and the end
     MvccEngine loaded = open(newDirectory());
     read(stream, loaded);
     assertThat(contentDigest(loaded)).isEqualTo(contentDigest(engine()));
   }
 
+  /** The store changes and is compacted while the ranges are read, in any order. */
   @Test
-  void aTransferContinuesWithNewSnapshotsUnderAPin() throws IOException {
+  void rangesAreReadFromLaterSnapshotsUnderAPin() throws IOException {
     writeRandomly(new Random(59), 300);
     store.commit(store.revision() - 50);
+    while (engine().maintain()) {}
     byte[] expected = contentDigest(engine());
     ReferenceModel.Commit then = store.model().last();
-    List<byte[]> stream = new ArrayList<>();
-    Snapshot snapshot = engine().snapshot();
-    try (PinRegistry.Pin pin = pins.pin(then.compactRevision(), "transfer", Long.MAX_VALUE);
-        TransferWriter writer = new TransferWriter(snapshot)) {
-      assertThat(pin.broken()).isFalse();
-      for (byte[] chunk = writer.nextChunk(400); chunk != null; chunk = writer.nextChunk(400)) {
-        stream.add(chunk);
-        writeRandomly(new Random(stream.size()), 3);
-        store.commit(Math.max(store.model().last().compactRevision(), store.revision() - 5));
-        engine().maintain();
-        if (writer.canContinue()) {
-          Snapshot fresh = engine().snapshot();
-          writer.continueOn(fresh);
-          snapshot.close();
-          snapshot = fresh;
-        }
+    ChunkEncoder encoder = new ChunkEncoder();
+    List<byte[]> stream = new ArrayList<>(List.of(encoder.header()));
+    try (PinRegistry.Pin pin = pins.pin(then.compactRevision(), "transfer", Long.MAX_VALUE)) {
+      List<RecordRange> ranges;
+      List<RecordBuffer> tables;
+      try (Snapshot first = engine().snapshot()) {
+        ranges = RecordRange.all(first, 1_000);
+        tables = readRange(records -> ranges.get(0).read(first, records));
       }
-      assertThat(writer.contentDigest()).isEqualTo(expected);
-    } finally {
-      snapshot.close();
+      assertThat(ranges).hasSizeGreaterThan(4);
+      List<RecordBuffer> versions = new ArrayList<>();
+      for (int i = ranges.size() - 1; i > 0; i--) {
+        RecordRange range = ranges.get(i);
+        versions.addAll(0, readRange(records -> readAfterChanges(range, records)));
+      }
+      tables.forEach(records -> stream.add(encoder.chunk(records)));
+      versions.forEach(records -> stream.add(encoder.chunk(records)));
+      stream.add(encoder.end());
+      assertThat(pin.broken()).isFalse();
     }
+    assertThat(encoder.contentDigest()).isEqualTo(expected);
     MvccEngine loaded = open(newDirectory());
     read(stream, loaded);
     assertThat(loaded.state().revision()).isEqualTo(then.revision());
     assertThat(contentDigest(loaded)).isEqualTo(expected);
+  }
+
+  private static List<RecordBuffer> readRange(Predicate<RecordBuffer> readsToItsEnd) {
+    List<RecordBuffer> buffers = new ArrayList<>();
+    do {
+      buffers.add(new RecordBuffer(400));
+    } while (!readsToItsEnd.test(buffers.get(buffers.size() - 1)));
+    return buffers;
+  }
+
+  private boolean readAfterChanges(RecordRange range, RecordBuffer records) {
+    writeRandomly(new Random(store.revision()), 3);
+    store.commit(Math.max(store.model().last().compactRevision(), store.revision() - 5));
+    engine().maintain();
+    try (Snapshot later = engine().snapshot()) {
+      return range.read(later, records);
+    }
+  }
+
+  @Test
+  void splitKeysDivideAStoreOnDiskIntoRanges() {
+    store.next();
+    for (int i = 0; i < 20_000; i++) {
+      store.put(bytes("key" + i), 0, bytes("v"));
+    }
+    store.commit();
+    while (engine().maintain()) {}
+    try (Snapshot snapshot = engine().snapshot()) {
+      List<byte[]> keys = snapshot.splitKeys(2_000);
+      assertThat(keys.size()).isGreaterThanOrEqualTo(engine().heapResident() ? 0 : 4);
+      byte[] from = {};
+      for (byte[] to : keys) {
+        assertThat(snapshot.count(from, to, Long.MAX_VALUE)).isGreaterThanOrEqualTo(2_000);
+        from = to;
+      }
+    }
   }
 
   @Test
@@ -224,10 +256,10 @@ abstract class TransferCases extends ConcurrencyCases {
 
   private List<byte[]> write(int chunkBytes) {
     List<byte[]> chunks = new ArrayList<>();
-    try (Snapshot snapshot = engine().snapshot();
-        TransferWriter writer = new TransferWriter(snapshot)) {
+    try (Snapshot snapshot = engine().snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, chunkBytes);
       byte[] chunk;
-      while ((chunk = writer.nextChunk(chunkBytes)) != null) {
+      while ((chunk = writer.nextChunk()) != null) {
         chunks.add(chunk);
       }
     }
@@ -244,9 +276,9 @@ abstract class TransferCases extends ConcurrencyCases {
 
   /** SHA-256 of the whole readable content. Equal content has the same digest on every engine. */
   public static byte[] contentDigest(MvccEngine engine) {
-    try (Snapshot snapshot = engine.snapshot();
-        TransferWriter writer = new TransferWriter(snapshot)) {
-      while (writer.nextChunk(1 << 20) != null) {}
+    try (Snapshot snapshot = engine.snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, 1 << 20);
+      while (writer.nextChunk() != null) {}
       return writer.contentDigest();
     }
   }

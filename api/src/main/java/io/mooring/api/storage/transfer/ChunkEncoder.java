@@ -1,0 +1,76 @@
+package io.mooring.api.storage.transfer;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the chunks of one stream: its {@link #header}, a numbered {@link #chunk} for each buffer of
+ * records, and its {@link #end}. The caller passes the records in the order of {@link
+ * RecordRange#all}. One thread.
+ */
+public final class ChunkEncoder {
+
+  private final @Nullable MessageDigest digest;
+  private int sequence;
+  private long records;
+  private byte @Nullable [] contentDigest;
+
+  /** Begins a stream with a digest at its end. */
+  public ChunkEncoder() {
+    this(true);
+  }
+
+  ChunkEncoder(boolean digested) {
+    this.digest = digested ? TransferFormat.newDigest() : null;
+  }
+
+  /** Returns the first chunk. */
+  public byte[] header() {
+    return TransferFormat.header(digest != null);
+  }
+
+  /** Returns the next chunk as a new array, and empties the buffer. It may have no record. */
+  public byte[] chunk(RecordBuffer buffer) {
+    int front = TransferFormat.CHUNK_FRONT_BYTES;
+    if (digest != null) {
+      digest.update(buffer.bytes, front, buffer.end - front);
+    }
+    records += buffer.records;
+    return frame(buffer);
+  }
+
+  /** Returns the last chunk. */
+  public byte[] end() {
+    int bytes = TransferFormat.END_BYTES + (digest == null ? 0 : TransferFormat.DIGEST_BYTES);
+    RecordBuffer buffer = new RecordBuffer(bytes);
+    ByteBuffer into = Objects.requireNonNull(buffer.add(bytes));
+    into.put(TransferFormat.END).putLong(records);
+    if (digest != null) {
+      contentDigest = digest.digest();
+      into.put(contentDigest);
+    }
+    return frame(buffer);
+  }
+
+  /** Returns the SHA-256 of the content, after the {@link #end} of a stream with a digest. */
+  public byte[] contentDigest() {
+    byte[] known = contentDigest;
+    if (known == null) {
+      throw new IllegalStateException("the stream has not ended, or has no digest");
+    }
+    return known.clone();
+  }
+
+  private byte[] frame(RecordBuffer buffer) {
+    int end = buffer.end;
+    byte[] chunk = Arrays.copyOf(buffer.bytes, end + Integer.BYTES);
+    ByteBuffer frame = ByteBuffer.wrap(chunk);
+    frame.putInt(end - TransferFormat.CHUNK_FRONT_BYTES).putInt(++sequence);
+    frame.putInt(end, TransferFormat.crc(chunk, 0, end));
+    buffer.clear();
+    return chunk;
+  }
+}

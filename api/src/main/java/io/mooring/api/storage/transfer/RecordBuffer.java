@@ -1,0 +1,62 @@
+package io.mooring.api.storage.transfer;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records of one chunk. A {@link RecordRange} fills the buffer, and then a {@link ChunkEncoder}
+ * empties it; they may do so on different threads.
+ */
+public final class RecordBuffer {
+
+  private static final int INITIAL_BYTES = 64 << 10;
+
+  private final int maxChunkBytes;
+
+  /** The chunk, with space for its front and its checksum. */
+  byte[] bytes;
+
+  /** End of the records in {@link #bytes}. */
+  int end = TransferFormat.CHUNK_FRONT_BYTES;
+
+  int records;
+
+  /**
+   * Creates an empty buffer.
+   *
+   * @param maxChunkBytes limit of the chunk size; a single longer record still makes a chunk
+   */
+  public RecordBuffer(int maxChunkBytes) {
+    this.maxChunkBytes = maxChunkBytes;
+    this.bytes =
+        new byte
+            [Math.max(TransferFormat.CHUNK_OVERHEAD_BYTES, Math.min(maxChunkBytes, INITIAL_BYTES))];
+  }
+
+  /** Returns the heap that the buffer takes. */
+  public int heapBytes() {
+    return bytes.length;
+  }
+
+  /** Returns the space for one more record, or null when it belongs into the next chunk. */
+  @Nullable ByteBuffer add(int recordBytes) {
+    int chunkBytes = end + recordBytes + Integer.BYTES;
+    if (records > 0 && chunkBytes > maxChunkBytes) {
+      return null;
+    }
+    if (chunkBytes > bytes.length) {
+      int doubled = (int) Math.min(2L * bytes.length, maxChunkBytes);
+      bytes = Arrays.copyOf(bytes, Math.max(doubled, chunkBytes));
+    }
+    ByteBuffer space = ByteBuffer.wrap(bytes, end, recordBytes);
+    end += recordBytes;
+    records++;
+    return space;
+  }
+
+  void clear() {
+    end = TransferFormat.CHUNK_FRONT_BYTES;
+    records = 0;
+  }
+}

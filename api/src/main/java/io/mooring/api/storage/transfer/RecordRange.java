@@ -1,0 +1,223 @@
+package io.mooring.api.storage.transfer;
+
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Table;
+import io.mooring.api.storage.TableCursor;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.storage.VersionCursor.Step;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consecutive records of a stream, and the position up to which they have been read. The ranges of
+ * a stream are independent, so different threads may read them at the same time.
+ *
+ * <pre>
+ *   | state, rows | seeds a..f | seeds f..p | seeds p.. | changes 70..89 | changes 90..104 |
+ * </pre>
+ *
+ * <p>A range keeps no cursor open between two reads. Small tables have no revisions, so the first
+ * range must be read from the snapshot that was divided. All others may be read from any later
+ * snapshot while a pin holds the compact revision of that one.
+ */
+public abstract sealed class RecordRange {
+
+  private static final byte[] FIRST = {};
+
+  /** Limit of the ranges of changes; a longer history has longer ranges. */
+  private static final int MAX_CHANGE_RANGES = 1 << 15;
+
+  private RecordRange() {}
+
+  /**
+   * Divides the content of a snapshot, without reading the disk.
+   *
+   * @param rangeBytes size at which a range should end, above 0. The division is an estimate, and
+   *     an engine without {@link Snapshot#splitKeys} has one range for all seeds
+   * @return the ranges in the order of the stream
+   */
+  public static List<RecordRange> all(Snapshot snapshot, long rangeBytes) {
+    EngineState state = snapshot.state();
+    long firstRevision = Math.max(1, state.compactRevision());
+    long revisions = state.revision() - firstRevision + 1;
+    long recordBytes = state.logicalBytes() / Math.max(1, Math.max(state.keyCount(), revisions));
+    long records = Math.max(1, rangeBytes / (TransferFormat.VERSION_BYTES + recordBytes));
+
+    List<RecordRange> ranges = new ArrayList<>();
+    ranges.add(new Tables(state));
+    if (state.compactRevision() >= 1) {
+      byte[] from = FIRST;
+      for (byte[] to : snapshot.splitKeys(records)) {
+        ranges.add(new Seeds(from, to, state.compactRevision()));
+        from = to;
+      }
+      ranges.add(new Seeds(from, null, state.compactRevision()));
+    }
+    long step = Math.min(revisions, Math.max(records, revisions / MAX_CHANGE_RANGES + 1));
+    for (long from = firstRevision; from <= state.revision(); from += step) {
+      ranges.add(new Changes(from, Math.min(from + step - 1, state.revision())));
+    }
+    return ranges;
+  }
+
+  /**
+   * Reads the next records until the buffer is full. The cost is limited: a call ends early, even
+   * without a record, where many keys in a row are newer than the compact revision.
+   *
+   * @return whether the range has been read to its end; it must not be read again then
+   */
+  public abstract boolean read(Snapshot snapshot, RecordBuffer into);
+
+  private static boolean addVersion(RecordBuffer buffer, byte kind, VersionCursor at) {
+    ByteBuffer key = at.key();
+    ByteBuffer payload = at.payload();
+    ByteBuffer into =
+        buffer.add(TransferFormat.VERSION_BYTES + key.remaining() + payload.remaining());
+    if (into == null) {
+      return false;
+    }
+    into.put(kind).putLong(at.modRevision()).putInt(at.modSub()).putLong(at.createRevision());
+    into.putLong(at.version()).putLong(at.leaseId());
+    into.putInt(key.remaining()).putInt(payload.remaining()).put(key).put(payload);
+    return true;
+  }
+
+  /** The state, and the rows of all small tables. */
+  private static final class Tables extends RecordRange {
+
+    private static final Table[] TABLES = Table.values();
+
+    /** Null once it has been read. */
+    private @Nullable EngineState state;
+
+    private int tableIndex;
+    private byte[] from = FIRST;
+
+    Tables(EngineState state) {
+      this.state = state;
+    }
+
+    @Override
+    public boolean read(Snapshot snapshot, RecordBuffer buffer) {
+      if (state != null && !addState(buffer, state)) {
+        return false;
+      }
+      state = null;
+      for (; tableIndex < TABLES.length; tableIndex++) {
+        try (TableCursor rows = snapshot.tableScan(TABLES[tableIndex], from, null)) {
+          while (rows.next()) {
+            if (!addRow(buffer, TABLES[tableIndex], rows.key(), rows.value())) {
+              from = rows.key();
+              return false;
+            }
+          }
+        }
+        from = FIRST;
+      }
+      return true;
+    }
+
+    private static boolean addState(RecordBuffer buffer, EngineState state) {
+      ByteBuffer into = buffer.add(TransferFormat.STATE_BYTES);
+      if (into == null) {
+        return false;
+      }
+      into.put(TransferFormat.STATE).putLong(state.appliedIndex()).putLong(state.appliedTerm());
+      into.putLong(state.revision()).putLong(state.compactRevision()).putLong(state.keyCount());
+      return true;
+    }
+
+    private static boolean addRow(RecordBuffer buffer, Table table, byte[] key, byte[] value) {
+      ByteBuffer into = buffer.add(TransferFormat.ROW_BYTES + key.length + value.length);
+      if (into == null) {
+        return false;
+      }
+      into.put(TransferFormat.ROW).put((byte) table.id());
+      into.putInt(key.length).putInt(value.length).put(key).put(value);
+      return true;
+    }
+  }
+
+  /** The versions of a key range that are older than the compact revision and readable at it. */
+  private static final class Seeds extends RecordRange {
+
+    /** Keys that one read may pass in search of seeds; this takes some milliseconds. */
+    private static final int MAX_SKIPPED_KEYS = 4_096;
+
+    private byte[] from;
+    private final byte @Nullable [] to;
+    private final long compactRevision;
+
+    Seeds(byte[] from, byte @Nullable [] to, long compactRevision) {
+      this.from = from;
+      this.to = to;
+      this.compactRevision = compactRevision;
+    }
+
+    @Override
+    public boolean read(Snapshot snapshot, RecordBuffer buffer) {
+      int skippedKeys = 0;
+      try (VersionCursor seeds = snapshot.range(from, to, compactRevision)) {
+        for (Step step = seeds.step(); step != Step.END; step = seeds.step()) {
+          boolean seed = step == Step.VERSION && seeds.modRevision() < compactRevision;
+          boolean passed =
+              seed
+                  ? addVersion(buffer, TransferFormat.SEED, seeds)
+                  : skippedKeys++ < MAX_SKIPPED_KEYS;
+          if (!passed) {
+            ByteBuffer key = seeds.key();
+            from = new byte[key.remaining()];
+            key.get(from);
+            return false;
+          }
+        }
+      }
+      return true;
+    }
+  }
+
+  /** The changes of some revisions. */
+  private static final class Changes extends RecordRange {
+
+    private Revision from;
+    private final long toMain;
+
+    Changes(long fromMain, long toMain) {
+      this.from = new Revision(fromMain, 0);
+      this.toMain = toMain;
+    }
+
+    @Override
+    public boolean read(Snapshot snapshot, RecordBuffer buffer) {
+      try (ChangeCursor changes = snapshot.changes(from, toMain)) {
+        while (changes.next()) {
+          boolean added =
+              changes.tombstone()
+                  ? addTombstone(buffer, changes)
+                  : addVersion(buffer, TransferFormat.PUT, changes);
+          if (!added) {
+            from = new Revision(changes.modRevision(), changes.modSub());
+            return false;
+          }
+        }
+      }
+      return true;
+    }
+
+    private static boolean addTombstone(RecordBuffer buffer, ChangeCursor change) {
+      ByteBuffer key = change.key();
+      ByteBuffer into = buffer.add(TransferFormat.TOMBSTONE_BYTES + key.remaining());
+      if (into == null) {
+        return false;
+      }
+      into.put(TransferFormat.TOMBSTONE).putLong(change.modRevision()).putInt(change.modSub());
+      into.putInt(key.remaining()).put(key);
+      return true;
+    }
+  }
+}

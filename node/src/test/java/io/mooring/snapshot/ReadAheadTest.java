@@ -1,0 +1,121 @@
+package io.mooring.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.transfer.ChunkEncoder;
+import io.mooring.api.storage.transfer.RecordBuffer;
+import io.mooring.api.storage.transfer.TransferWriter;
+import io.mooring.apply.ApplyFixture;
+import io.mooring.machine.Commands;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CancellationException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A state of about twenty ranges. Each test decides when a reader thread runs which task. */
+class ReadAheadTest {
+
+  private static final int VALUE_BYTES = 10_000;
+
+  @TempDir private Path directory;
+  private final List<Runnable> tasks = new ArrayList<>();
+  private ApplyFixture member;
+  private ReadAhead ranges;
+
+  @BeforeEach
+  void fill() {
+    member = new ApplyFixture(directory);
+    member.driver.start();
+    member.add(Commands.found(1));
+    for (int i = 0; i < 20 * ReadAhead.RANGE_BYTES / VALUE_BYTES; i++) {
+      member.add(Commands.put("key" + i, new byte[VALUE_BYTES], 0));
+    }
+    member.run();
+    ranges =
+        new ReadAhead(
+            member.scheduler.loop("transfer"), tasks::add, member.engine, member.engine.snapshot());
+  }
+
+  @AfterEach
+  void close() {
+    member.engine.close();
+  }
+
+  private void run(int task) {
+    tasks.remove(task).run();
+    member.scheduler.runReady();
+  }
+
+  @Test
+  void rangesThatAreReadInAnyOrderMakeTheSameStream() {
+    Random random = new Random(5);
+    ChunkEncoder encoder = new ChunkEncoder();
+    int mostTasks = 0;
+    RecordBuffer records;
+    do {
+      Future<@Nullable RecordBuffer> next = ranges.next();
+      member.scheduler.runReady();
+      while (!next.isComplete()) {
+        mostTasks = Math.max(mostTasks, tasks.size());
+        run(random.nextInt(tasks.size()));
+      }
+      records = next.result();
+      assertThat(records == null ? encoder.end() : encoder.chunk(records)).isNotEmpty();
+    } while (records != null);
+    assertThat(encoder.contentDigest()).isEqualTo(digestOfOneThread());
+    assertThat(mostTasks).isEqualTo(SnapshotService.PARALLEL_RANGES);
+    assertThat(member.engine.stats().openSnapshots()).isZero();
+  }
+
+  private byte[] digestOfOneThread() {
+    try (Snapshot snapshot = member.engine.snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, Integer.MAX_VALUE);
+      while (writer.nextChunk() != null) {}
+      return writer.contentDigest();
+    }
+  }
+
+  @Test
+  void readingStopsWhileNothingIsTaken() {
+    assertThat(ranges.next().failed()).isFalse();
+    int chunks = 0;
+    for (; !tasks.isEmpty(); chunks++) {
+      run(0);
+    }
+    long chunksOfARange = ReadAhead.RANGE_BYTES / ReadAhead.CHUNK_BYTES + 2;
+    assertThat(chunks).isLessThan((int) (SnapshotService.PARALLEL_RANGES * chunksOfARange));
+    assertThat(member.engine.stats().openSnapshots()).isZero();
+  }
+
+  @Test
+  void aSnapshotIsNotClosedUnderAReader() {
+    Future<@Nullable RecordBuffer> next = ranges.next();
+    ranges.end(new CancellationException());
+    member.scheduler.runReady();
+    assertThat(next.failed()).isTrue();
+    assertThat(member.engine.stats().openSnapshots()).isEqualTo(1);
+    for (int i = 0; i < SnapshotService.PARALLEL_RANGES; i++) {
+      run(0);
+    }
+    assertThat(tasks).isEmpty();
+    assertThat(member.engine.stats().openSnapshots()).isZero();
+  }
+
+  @Test
+  void aFaultInALaterRangeFailsTheTransfer() {
+    Future<@Nullable RecordBuffer> next = ranges.next();
+    member.engine.close();
+    run(3);
+    assertThat(next.cause()).isInstanceOf(EngineException.class);
+    assertThat(ranges.next().cause()).isSameAs(next.cause());
+  }
+}
