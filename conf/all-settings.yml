@@ -124,6 +124,9 @@
 # percentage of leases (above 1000) that run out together before expiry is held; 0: never
 #lease-expiry-guard: 15
 
+# the same for the keys under a prefix: /pay/=30, or /services/*=50 for each directory
+#lease-expiry-guard-prefixes:
+
 # pause between progress notices on idle watches; at least 100ms
 #watch-progress-notify-interval: 10m
 

@@ -1,15 +1,14 @@
 package io.mooring.lease;
 
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a service registry from emptying itself. When a network splits or a leader stalls,
  * thousands of healthy instances miss their renewals. If all of their leases expired, nobody would
  * find them any more. So when too many leases run out together, the guard holds them: they stay,
  * and a renewal that comes late still saves its lease. Those without a renewal after {@link
- * #HOLD_NS} are taken for dead, and expire at a limited rate.
+ * ExpiryHold#HOLD_NS} are taken for dead, and expire at a limited rate.
  *
  * <p>A lease runs out when less than a quarter of its TTL is left. Clients renew after a third of
  * the TTL, so healthy leases never get there, and a failure is seen before the first lease of it
@@ -18,32 +17,28 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>more than a share of all leases, at any time;
  *   <li>more than {@link #FEW} leases that have not been renewed since renewals were impossible: at
- *       a change of leader, in a pause of this process, or while its disk hung.
+ *       a change of leader, in a pause of this process, or while its disk hung;
+ *   <li>more than a share of the keys under a prefix, see {@link PrefixGuard}.
  * </ul>
  *
  * <p>For example, 3,000 of 10,000 instances with a TTL of 60 s lose their network. Forty seconds
  * later the first of their leases run out. When the first one should expire, 2,250 have less than
  * 15 s left, which is more than 15%.
  *
- * <p>{@link #FEW} leases or less never begin a hold, and end it once no client has come back for
- * {@link #RETURN_NS}. So dead instances disappear in time, and small clusters behave like etcd. A
- * lease that has never been renewed is not held: its user wants it to end. A new leader cannot know
- * this, and takes all older leases for renewed ones.
+ * <p>{@link #FEW} leases or less never begin a hold of all leases, and end it once no client has
+ * come back for {@link ExpiryHold#RETURN_NS}. So dead instances disappear in time, and small
+ * clusters behave like etcd. A lease that has never been renewed is not held: its user wants it to
+ * end. A new leader cannot know this, and takes all older leases for renewed ones.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */
 final class ExpiryGuard {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ExpiryGuard.class);
-
   /** Number of leases that may always expire together. */
   static final int FEW = 1_000;
 
-  /** How long leases are held, and how long the effects of a disturbance may last. */
-  static final long HOLD_NS = TimeUnit.MINUTES.toNanos(5);
-
-  /** When most clients are back, the others may be on their way; gRPC's first retries take this. */
-  static final long RETURN_NS = TimeUnit.SECONDS.toNanos(10);
+  /** How long the effects of a disturbance may last. */
+  private static final long SETTLE_NS = TimeUnit.MINUTES.toNanos(5);
 
   /** Between two decisions. In the meantime all leases that are due expire, or none of them. */
   private static final long DECISION_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -51,6 +46,10 @@ final class ExpiryGuard {
   private final DeadlineQueue queue;
   private final LeaseMeter meter;
   private final int percent;
+  private final ExpiryHold all = new ExpiryHold("leases");
+
+  /** Null unless prefixes are guarded. */
+  private @Nullable PrefixGuard prefixes;
 
   /** Number of leases that run out, which have the flag {@link Lessor#RUNNING_OUT}. */
   private int runningOut;
@@ -62,28 +61,21 @@ final class ExpiryGuard {
   private long disturbedNs;
 
   private long decidedNs;
-  private boolean holding;
-
-  /** While holding: until when no lease expires. */
-  private long holdUntilNs;
-
-  /** While holding: when too many leases ran out last, or a late renewal came. */
-  private long returningNs;
-
-  private long saved;
-
-  /** While holding: when the next lease may expire. */
-  private long nextExpiryNs;
 
   /**
    * Creates the guard of a queue.
    *
-   * @param percent share of the leases that may run out together; 0 to hold none
+   * @param percent share of the leases that may run out together; 0 for no limit
    */
   ExpiryGuard(DeadlineQueue queue, LeaseMeter meter, int percent) {
     this.queue = queue;
     this.meter = meter;
     this.percent = percent;
+  }
+
+  /** Adds the shares of prefixes, before any lease runs out. */
+  void add(PrefixGuard guard) {
+    prefixes = guard;
   }
 
   /** Takes note that leases could not be renewed until now. */
@@ -97,8 +89,11 @@ final class ExpiryGuard {
   void reset() {
     runningOut = 0;
     renewedSince = 0;
-    holding = false;
+    all.reset();
     meter.held = 0;
+    if (prefixes != null) {
+      prefixes.reset();
+    }
   }
 
   // The leases that run out.
@@ -119,6 +114,9 @@ final class ExpiryGuard {
     queue.set(slot, Lessor.RUNNING_OUT, true);
     runningOut++;
     renewedSince += renewedSinceDisturbance(slot) ? 1 : 0;
+    if (prefixes != null) {
+      prefixes.beginsToRunOut(slot, queue.id(slot));
+    }
     return true;
   }
 
@@ -128,6 +126,9 @@ final class ExpiryGuard {
       queue.set(slot, Lessor.RUNNING_OUT, false);
       runningOut--;
       renewedSince -= renewedSinceDisturbance(slot) ? 1 : 0;
+      if (prefixes != null) {
+        prefixes.endsRunningOut(slot);
+      }
     }
   }
 
@@ -142,7 +143,7 @@ final class ExpiryGuard {
   }
 
   private boolean willRunOut(int slot) {
-    return percent > 0
+    return (percent > 0 || prefixes != null)
         && queue.has(slot, Lessor.HAS_CLIENT)
         && !queue.has(slot, Lessor.RUNNING_OUT);
   }
@@ -162,60 +163,75 @@ final class ExpiryGuard {
    * Returns whether a lease that is past its deadline, and that this member may revoke, expires.
    */
   boolean mayExpire(int slot, long nowNs) {
-    if (!queue.has(slot, Lessor.HAS_CLIENT) || !isHolding(nowNs)) {
-      return true;
+    if (!queue.has(slot, Lessor.RUNNING_OUT)) {
+      return true; // it has never been renewed, or the guard is off
     }
-    if (nowNs - nextExpiryNs < 0) {
+    decideIfDue(nowNs);
+    PrefixGuard guard = prefixes;
+    boolean allowed =
+        guard == null || (!awaitsKeys(guard, slot) && guard.allowsExpiry(slot, nowNs));
+    if (!allowed || !all.allowsExpiry(nowNs)) {
       return false;
     }
-    // Time in which no lease was due is not made up for.
-    long fromNs = nowNs - nextExpiryNs > DECISION_INTERVAL_NS ? nowNs : nextExpiryNs;
-    nextExpiryNs = fromNs + TimeUnit.MINUTES.toNanos(1) / limit();
+    all.expired(nowNs, 1, limit());
+    if (guard != null) {
+      guard.expired(slot, nowNs);
+    }
     return true;
   }
 
-  /** Returns whether leases are held now, so that late renewals are welcome. */
-  boolean isHolding(long nowNs) {
-    if (percent > 0 && nowNs - decidedNs >= DECISION_INTERVAL_NS) {
-      decidedNs = nowNs;
-      decide(nowNs);
-    }
-    return holding;
+  /** Returns whether a lease that is past its deadline is held, so that a renewal is welcome. */
+  boolean holds(int slot, long nowNs) {
+    decideIfDue(nowNs);
+    PrefixGuard guard = prefixesOf(slot);
+    return all.isHolding()
+        || (guard != null && (awaitsKeys(guard, slot) || guard.holds(slot, nowNs)));
   }
 
-  /** Finds out whether the leases can be let go. Called on every tick. */
-  void review(long nowNs) {
-    if (holding) {
-      isHolding(nowNs);
+  /** Takes note that a lease which is held is about to be renewed. */
+  void saved(int slot, long nowNs) {
+    meter.saved.increment();
+    all.saved(nowNs);
+    PrefixGuard guard = prefixesOf(slot);
+    if (guard != null) {
+      guard.saved(slot, nowNs);
     }
+  }
+
+  /** Goes on with what no single lease causes. Called after the due leases, on every tick. */
+  void review(long nowNs) {
+    if (all.isHolding() || (prefixes != null && (prefixes.isHolding() || meter.held > 0))) {
+      decideIfDue(nowNs);
+    }
+    if (prefixes != null) {
+      prefixes.lookUp();
+    }
+  }
+
+  private @Nullable PrefixGuard prefixesOf(int slot) {
+    return queue.has(slot, Lessor.RUNNING_OUT) ? prefixes : null;
+  }
+
+  /** A lease that runs out alone need not wait for its keys: no prefix would hold it. */
+  private boolean awaitsKeys(PrefixGuard guard, int slot) {
+    return runningOut > 1 && guard.isUnknown(slot);
   }
 
   private int limit() {
     return (int) Math.max(FEW, (long) queue.size() * percent / 100);
   }
 
-  private void decide(long nowNs) {
-    long savedNow = meter.saved();
-    returningNs = runningOut > FEW || savedNow != saved ? nowNs : returningNs;
-    saved = savedNow;
-    boolean tooMany;
-    if (holding && nowNs - holdUntilNs < 0) {
-      tooMany = runningOut > 0 && nowNs - returningNs < RETURN_NS;
-    } else {
-      boolean settled = nowNs - disturbedNs >= HOLD_NS;
-      tooMany = runningOut > limit() || (!settled && missing() > FEW);
+  private void decideIfDue(long nowNs) {
+    if (nowNs - decidedNs < DECISION_INTERVAL_NS) {
+      return;
     }
-    if (tooMany && !holding) {
-      holdUntilNs = nowNs + HOLD_NS;
-      nextExpiryNs = holdUntilNs;
-      LOG.warn(
-          "{} of {} leases are not renewed in time: none of them expires in the next 5 minutes",
-          runningOut,
-          queue.size());
-    } else if (!tooMany && holding) {
-      LOG.info("leases expire again: {} are left that are not renewed in time", runningOut);
+    decidedNs = nowNs;
+    if (percent > 0) {
+      boolean settled = nowNs - disturbedNs >= SETTLE_NS;
+      boolean tooMany = runningOut > limit() || (!settled && missing() > FEW);
+      all.decide(nowNs, runningOut, queue.size(), tooMany, runningOut <= FEW);
     }
-    holding = tooMany;
-    meter.held = holding ? runningOut : 0;
+    int heldByPrefixes = prefixes == null ? 0 : prefixes.review(nowNs);
+    meter.held = all.isHolding() ? runningOut : Math.min(runningOut, heldByPrefixes);
   }
 }

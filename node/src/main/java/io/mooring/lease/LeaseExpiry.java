@@ -110,6 +110,11 @@ public final class LeaseExpiry implements LeaseSink {
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
 
+  /** Gives prefixes their own shares in the expiry guard. To be called before the first tick. */
+  public void guardPrefixes(PrefixShares shares) {
+    lessor.guardPrefixes(shares);
+  }
+
   /** Starts the ticks. */
   public void start() {
     loop.execute(this::tick);

@@ -114,6 +114,11 @@ final class Lessor {
     this.guard = new ExpiryGuard(queue, meter, timing.expiryGuardPercent());
   }
 
+  /** See {@link LeaseExpiry#guardPrefixes}. */
+  void guardPrefixes(PrefixShares shares) {
+    guard.add(new PrefixGuard(loop, shares));
+  }
+
   /** Returns the term in which this member keeps deadlines, or 0. */
   long term() {
     return term;
@@ -290,10 +295,10 @@ final class Lessor {
       return LeaseExpiry.EXPIRING;
     }
     if (queue.deadlineNs(slot) - requestedNs <= 0) {
-      if (!guard.isHolding(loop.nowNs())) {
+      if (!guard.holds(slot, loop.nowNs())) {
         return LeaseExpiry.EXPIRING;
       }
-      meter.saved.increment();
+      guard.saved(slot, loop.nowNs());
     }
     guard.endsRunningOut(slot);
     queue.set(slot, RENEWED, true);
@@ -314,7 +319,7 @@ final class Lessor {
     }
     long nowNs = loop.nowNs();
     long remainingNs = queue.deadlineNs(slot) - nowNs;
-    return remainingNs < 0 && guard.isHolding(nowNs) ? 0 : remainingNs;
+    return remainingNs < 0 && guard.holds(slot, nowNs) ? 0 : remainingNs;
   }
 
   /** Returns whether a remaining TTL of a lease may be replicated. */
@@ -384,9 +389,9 @@ final class Lessor {
       return; // the next tick will demote this member
     }
     awaitsProof = false;
-    guard.review(loop.nowNs());
     DueLeases due = new DueLeases();
     queue.poll(loop.nowNs(), timing.turnLeases(), due);
+    guard.review(loop.nowNs());
     if (!due.expired.isEmpty()) {
       proposeExpiry(due.expired);
     }

@@ -89,7 +89,8 @@ final class Assembly {
     undo.push(readers::close);
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
     LeaseVerticle background =
-        new LeaseVerticle(core.fatal(), loop -> BackgroundTasks.of(loop, core, calls::failedCalls));
+        new LeaseVerticle(
+            core.fatal(), loop -> BackgroundTasks.of(loop, core, readers, calls::failedCalls));
     Runnable stopBackground = loops.deploy(background, "the lease clock");
     undo.push(stopBackground);
 

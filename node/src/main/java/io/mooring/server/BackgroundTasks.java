@@ -8,12 +8,15 @@ import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.background.SpaceAlarms;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.lease.LeaseVerticle.Task;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
+import io.mooring.read.PrefixShareReader;
+import io.mooring.read.ReaderPool;
 import io.mooring.read.SpaceQuota;
 import io.mooring.server.config.NodeConfig;
 import java.util.ArrayList;
@@ -45,7 +48,8 @@ final class BackgroundTasks {
    * @param core a member that has started
    * @param failedCalls number of client calls that have failed because of the server
    */
-  static LeaseVerticle.Tasks of(Loop loop, MemberCore core, LongSupplier failedCalls) {
+  static LeaseVerticle.Tasks of(
+      Loop loop, MemberCore core, ReaderPool readers, LongSupplier failedCalls) {
     RaftDriver raft = core.raft();
     long memberId = core.info().memberId();
     SpaceQuota quota = core.quota();
@@ -79,10 +83,14 @@ final class BackgroundTasks {
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(core.disk()::start, core.disk()::stop));
     whileServing.add(new Task(space::start, space::stop));
+    LeaseExpiry leases =
+        new LeaseExpiry(loop, raft, memberId, timing, core.apply().meter()::expiryNs);
+    List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
+    if (!prefixes.isEmpty()) {
+      leases.guardPrefixes(new PrefixShareReader(loop, readers, raft::view, prefixes));
+    }
     return new LeaseVerticle.Tasks(
-        new LeaseExpiry(loop, raft, memberId, timing, core.apply().meter()::expiryNs),
-        List.of(new Task(reporter::start, reporter::stop)),
-        whileServing);
+        leases, List.of(new Task(reporter::start, reporter::stop)), whileServing);
   }
 
   private static @Nullable AutoCompaction compaction(

@@ -80,7 +80,7 @@ class ExpiryGuardTest {
   void aDeadInstanceExpiresSoonAfterTheOthersAreBack() {
     LeaseWorld world = settledRegistry(15);
     run(world, 3_001, 100);
-    run(world, 2, (int) (RENEWAL_SECONDS + ExpiryGuard.RETURN_NS / SECOND) + 3);
+    run(world, 2, (int) (RENEWAL_SECONDS + ExpiryHold.RETURN_NS / SECOND) + 3);
     assertThat(world.expired).containsExactly(1L);
     assertThat(leases(world).meter().saved()).isEqualTo(2_999);
     assertThat(leases(world).meter().held()).isZero();

@@ -310,7 +310,8 @@ public final class LeaseWorld {
     return random.nextInt(100) < faultPercent;
   }
 
-  private Outcome apply(Command command, long entryTerm) {
+  /** Applies a command at once, as an entry of a term. */
+  Outcome apply(Command command, long entryTerm) {
     Recorder recorder = new Recorder();
     WriteBatch batch = engine.begin();
     Outcome outcome =

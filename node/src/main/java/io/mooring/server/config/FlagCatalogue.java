@@ -192,6 +192,11 @@ public final class FlagCatalogue {
         "15",
         "percentage of leases (above 1000) that run out together before expiry is held; 0: never");
     honoured(
+        "lease-expiry-guard-prefixes",
+        Kind.LIST,
+        "",
+        "the same for the keys under a prefix: /pay/=30, or /services/*=50 for each directory");
+    honoured(
         "watch-progress-notify-interval",
         Kind.DURATION,
         "10m",

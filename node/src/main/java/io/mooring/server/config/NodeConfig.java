@@ -1,6 +1,7 @@
 package io.mooring.server.config;
 
 import io.mooring.base.Check;
+import io.mooring.lease.GuardedPrefix;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -361,6 +362,7 @@ public record NodeConfig(
    * @param snapshotSendRateBytes bytes of snapshots that a leader sends to members in a second
    * @param leaseExpiryGuard share of the leases, in per cent, that may run out together before
    *     their expiry is held; 0 to never hold it
+   * @param guardedPrefixes prefixes that have such a share of their own
    */
   public record Limits(
       long quotaBytes,
@@ -370,7 +372,8 @@ public record NodeConfig(
       int maxConnections,
       long maxHeldLogBytes,
       long snapshotSendRateBytes,
-      int leaseExpiryGuard) {
+      int leaseExpiryGuard,
+      List<GuardedPrefix> guardedPrefixes) {
 
     private static Limits read(Settings settings) {
       settings.get("snapshot-count").number(0, Long.MAX_VALUE); // checked, but without effect
@@ -382,7 +385,21 @@ public record NodeConfig(
           (int) settings.get("max-connections").number(1, 1 << 24),
           settings.get("max-held-log-bytes").number(0, 1L << 50),
           settings.get("snapshot-send-rate-bytes").number(1 << 20, 1L << 40),
-          (int) settings.get("lease-expiry-guard").number(0, 100));
+          (int) settings.get("lease-expiry-guard").number(0, 100),
+          guardedPrefixes(settings.get("lease-expiry-guard-prefixes")));
+    }
+
+    private static List<GuardedPrefix> guardedPrefixes(Setting setting) {
+      List<GuardedPrefix> prefixes = new ArrayList<>();
+      for (String text : setting.list()) {
+        GuardedPrefix prefix = GuardedPrefix.parse(text);
+        if (prefix == null) {
+          throw setting.refuse(
+              "each entry must be PREFIX=PERCENT or PREFIX*=PERCENT with 1 to 99 per cent, such as /services/*=50");
+        }
+        prefixes.add(prefix);
+      }
+      return prefixes.stream().distinct().toList();
     }
   }
 

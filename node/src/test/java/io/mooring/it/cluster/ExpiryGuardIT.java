@@ -2,11 +2,14 @@ package io.mooring.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.LeaseStatus;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.MetricsPage;
 import io.mooring.it.RawClient;
@@ -57,6 +60,39 @@ class ExpiryGuardIT {
         assertThat(leases(client)).hasSize(LEASES - 1).doesNotContain(1L);
       }
     }
+  }
+
+  /** Ten instances are far too few for the share of all leases. */
+  @Test
+  @Covers({"P17", "P18"})
+  void aSmallServiceIsHeldWhileADeadInstanceOfAnotherOneExpires() {
+    List<Program> programs =
+        Stream.of("lmdb", "rocksdb", "memory")
+            .map(engine -> Program.mooring(engine, "--lease-expiry-guard-prefixes=/services/*=50"))
+            .toList();
+    try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
+      int leader = cluster.awaitLeader();
+      int leaderPort = cluster.clientPorts().get(leader);
+      try (RawClient client = new RawClient(cluster.clientPorts().get((leader + 1) % 3))) {
+        LongStream.rangeClosed(1, 10).forEach(id -> register(client, "/services/pay/", id));
+        register(client, "/services/search/", 11);
+        cluster.process(leader).awaitOutput("10 of 10 keys under /services/pay/ are not renewed");
+        Awaitility.await().until(() -> !leases(client).contains(11L));
+        assertThat(leases(client)).hasSize(10);
+        Awaitility.await()
+            .until(() -> MetricsPage.of(leaderPort).value("mooring_leases_held") == 10);
+        LongStream.rangeClosed(1, 10)
+            .forEach(id -> assertThat(client.keepAlive(id).getTTL()).isEqualTo(TTL_SECONDS));
+      }
+    }
+  }
+
+  private static void register(RawClient client, String service, long id) {
+    grant(client, id);
+    PutRequest put =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(service + id)).setLease(id).build();
+    client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).value();
+    assertThat(client.keepAlive(id).getTTL()).isEqualTo(TTL_SECONDS);
   }
 
   private static void grant(RawClient client, long id) {

@@ -73,6 +73,7 @@ class BadConfigTest {
         "--auto-compaction-mode never | must be periodic or revision",
         "--max-request-bytes 0 | must be from 1",
         "--max-request-bytes 99999999999 | must be from 1",
+        "--lease-expiry-guard-prefixes /a/=50,/b/ | must be PREFIX=PERCENT",
         "--max-txn-ops 0 | must be from 1",
         "--max-concurrent-streams 0 | must be from 1",
         "--snapshot-count -1 | must be from 0",
