@@ -1,27 +1,39 @@
 package io.mooring.peer;
 
+import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
+import io.mooring.eventloop.NettyChannel;
+import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.mooring.tls.Tls;
+import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
 import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.common.ServiceMethod;
 import java.net.URI;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls other members over gRPC, with TLS for URLs that say so. Confined to one event loop. */
+/** Connects to other members, with TLS for URLs that say so. Confined to one event loop. */
 final class PeerClient {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
+
+  private static final int SWITCHING_PROTOCOLS = 101;
 
   private final Vertx vertx;
   private final Tls tls;
@@ -29,8 +41,9 @@ final class PeerClient {
   private final int maxMessageBytes;
   private final long connectTimeoutNs;
 
-  private @Nullable GrpcClient plain;
-  private @Nullable GrpcClient secure;
+  // The clients that have been needed so far, by whether they use TLS.
+  private final Map<Boolean, GrpcClient> callers = new HashMap<>();
+  private final Map<Boolean, HttpClient> upgraders = new HashMap<>();
 
   /**
    * Creates a client.
@@ -53,13 +66,9 @@ final class PeerClient {
    * message.
    */
   <I, O> Future<GrpcClientRequest<I, O>> request(URI url, ServiceMethod<O, I> method) {
-    String path = MemberUrl.socketPath(url);
-    SocketAddress address =
-        path == null
-            ? SocketAddress.inetSocketAddress(url.getPort(), url.getHost())
-            : SocketAddress.domainSocketAddress(path);
-    return client(url)
-        .request(address, method)
+    return callers
+        .computeIfAbsent(MemberUrl.isSecure(url), this::newCaller)
+        .request(address(url), method)
         .onFailure(cause -> reportRefusal(url, cause))
         .onSuccess(
             call ->
@@ -67,32 +76,68 @@ final class PeerClient {
                     .exceptionHandler(cause -> LOG.debug("connection to {} failed", url, cause)));
   }
 
-  private GrpcClient client(URI url) {
-    if (MemberUrl.isSecure(url)) {
-      if (secure == null) {
-        secure = newClient(tls.secure(options()));
-      }
-      return secure;
-    }
-    if (plain == null) {
-      plain = newClient(options());
-    }
-    return plain;
+  /** Opens a connection to a peer URL, and upgrades it for a {@link FrameChannel}. */
+  Future<Channel> upgrade(URI url) {
+    RequestOptions upgrade =
+        new RequestOptions()
+            .setServer(address(url))
+            .setURI(FrameChannel.PATH)
+            .putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
+            .putHeader(HttpHeaders.UPGRADE, FrameChannel.PROTOCOL);
+    return upgraders
+        .computeIfAbsent(MemberUrl.isSecure(url), this::newUpgrader)
+        .request(upgrade)
+        .compose(request -> upgrade(url, request))
+        .onFailure(cause -> reportRefusal(url, cause));
   }
 
-  private HttpClientOptions options() {
+  private Future<Channel> upgrade(URI url, HttpClientRequest request) {
+    HttpConnection connection = request.connection();
+    connection.exceptionHandler(cause -> LOG.debug("connection to {} failed", url, cause));
+    request.exceptionHandler(cause -> {}); // a failure before the response fails the future, too
+    return request
+        .idleTimeout(TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs))
+        .connect()
+        .compose(
+            response -> {
+              response.exceptionHandler(cause -> {}); // its body never ends
+              if (response.statusCode() == SWITCHING_PROTOCOLS) {
+                return Future.succeededFuture(
+                    Check.present(NettyChannel.of(connection), "no channel"));
+              }
+              String text = url + " is no peer URL of Mooring: status " + response.statusCode();
+              warnings.warn(text);
+              return Future.failedFuture(new PeerUnavailableException(text));
+            })
+        .onFailure(cause -> connection.close());
+  }
+
+  private static SocketAddress address(URI url) {
+    String path = MemberUrl.socketPath(url);
+    return path == null
+        ? SocketAddress.inetSocketAddress(url.getPort(), url.getHost())
+        : SocketAddress.domainSocketAddress(path);
+  }
+
+  private GrpcClient newCaller(boolean secure) {
+    return GrpcClient.client(
+        vertx,
+        new GrpcClientOptions().setMaxMessageSize(maxMessageBytes),
+        options(HttpVersion.HTTP_2, secure));
+  }
+
+  private HttpClient newUpgrader(boolean secure) {
+    return vertx.createHttpClient(options(HttpVersion.HTTP_1_1, secure));
+  }
+
+  private HttpClientOptions options(HttpVersion version, boolean secure) {
     HttpClientOptions options = new HttpClientOptions();
     options
-        .setProtocolVersion(HttpVersion.HTTP_2)
+        .setProtocolVersion(version)
         .setHttp2ClearTextUpgrade(false)
         .setTcpNoDelay(true)
         .setConnectTimeout((int) TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs));
-    return options;
-  }
-
-  private GrpcClient newClient(HttpClientOptions options) {
-    return GrpcClient.client(
-        vertx, new GrpcClientOptions().setMaxMessageSize(maxMessageBytes), options);
+    return secure ? tls.secure(options) : options;
   }
 
   /** Other failures only mean that the member is down, which the log says elsewhere. */
@@ -104,11 +149,7 @@ final class PeerClient {
 
   /** Closes all connections. */
   void close() {
-    if (plain != null) {
-      plain.close();
-    }
-    if (secure != null) {
-      secure.close();
-    }
+    callers.values().forEach(GrpcClient::close);
+    upgraders.values().forEach(HttpClient::close);
   }
 }

@@ -3,7 +3,7 @@ package io.mooring.peer;
 import io.mooring.raft.core.Message;
 import java.util.List;
 
-/** Receives the events of the network, for Raft. Called on the peer loop; never blocks. */
+/** Receives the events of the network, for Raft. Called on the raft loop; never blocks. */
 public interface PeerEvents {
 
   /**

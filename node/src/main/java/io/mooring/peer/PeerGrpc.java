@@ -6,8 +6,6 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.PeerFrame;
-import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferFrame;
 import io.vertx.core.Future;
@@ -59,16 +57,6 @@ final class PeerGrpc {
     }
   }
 
-  /** The stream of Raft messages, as its client declares it. */
-  static ServiceMethod<PeerWelcome, PeerFrame> deliverClient() {
-    return client("Deliver", PeerWelcome.parser());
-  }
-
-  /** The stream of Raft messages, as its server declares it. */
-  static ServiceMethod<PeerFrame, PeerWelcome> deliverServer() {
-    return server("Deliver", PeerFrame.parser(), PeerFrame.getDefaultInstance());
-  }
-
   /** The description of a cluster, as its client declares it. */
   static ServiceMethod<ClusterDescription, DescribeCluster> describeClient() {
     return client("Describe", ClusterDescription.parser());
@@ -112,8 +100,7 @@ final class PeerGrpc {
   }
 
   /**
-   * Returns a decoder. Byte fields of a decoded message are copied once, when {@link MessageCodec}
-   * reads them.
+   * Returns a decoder.
    *
    * @param malformed takes the place of a message that cannot be decoded. With null the decoder
    *     throws an exception, which a server of Vert.x does not handle

@@ -1,9 +1,14 @@
 package io.mooring.peer;
 
+import static java.lang.Long.toHexString;
+
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.tls.Tls;
 import java.net.URI;
 import java.util.List;
+import java.util.Set;
 
 /**
  * This member's identity towards the others, fixed for the life of the process.
@@ -43,5 +48,56 @@ public record PeerIdentity(
         .setVersion(version)
         .setProcess(process)
         .build();
+  }
+
+  /**
+   * Decides about the greeting of another process.
+   *
+   * @param removed the members that were removed from the cluster
+   * @return the response; with any refusal but {@link Refusal#NONE} the stream must end
+   */
+  PeerWelcome check(PeerGreeting greeting, Set<Long> removed) {
+    if (greeting.getClusterId() != clusterId) {
+      return refusal(
+          Refusal.WRONG_CLUSTER,
+          "cluster ID mismatch: this is "
+              + toHexString(clusterId)
+              + ", not "
+              + toHexString(greeting.getClusterId()));
+    }
+    if (greeting.getTo() != memberId || greeting.getFrom() == memberId) {
+      return refusal(
+          Refusal.WRONG_RECIPIENT,
+          "this is member " + toHexString(memberId) + ", not " + toHexString(greeting.getTo()));
+    }
+    if (removed.contains(greeting.getFrom())) {
+      return refusal(
+          Refusal.REMOVED,
+          "member " + toHexString(greeting.getFrom()) + " was removed from the cluster");
+    }
+    int protocol = Math.min(greeting.getNewestProtocol(), NEWEST_PROTOCOL);
+    if (protocol < Math.max(greeting.getOldestProtocol(), OLDEST_PROTOCOL)) {
+      return refusal(
+          Refusal.NO_COMMON_PROTOCOL,
+          "member "
+              + toHexString(greeting.getFrom())
+              + " ("
+              + greeting.getVersion()
+              + ") supports versions "
+              + greeting.getOldestProtocol()
+              + " to "
+              + greeting.getNewestProtocol()
+              + " of the peer protocol, this one ("
+              + version
+              + ") "
+              + OLDEST_PROTOCOL
+              + " to "
+              + NEWEST_PROTOCOL);
+    }
+    return PeerWelcome.newBuilder().setProtocol(protocol).setVersion(version).build();
+  }
+
+  static PeerWelcome refusal(Refusal refusal, String text) {
+    return PeerWelcome.newBuilder().setRefusal(refusal).setText(text).build();
   }
 }

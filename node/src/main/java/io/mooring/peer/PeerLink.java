@@ -6,9 +6,6 @@ import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.mooring.raft.core.Message;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.grpc.client.GrpcClientRequest;
-import io.vertx.grpc.client.GrpcClientResponse;
 import java.net.ConnectException;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -21,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends Raft messages to one other member over a stream that reconnects by itself. Confined to the
- * peer loop.
+ * raft loop.
  *
  * <pre>
  *   WAITING --delay--> CONNECTING --welcome--> OPEN
@@ -36,9 +33,6 @@ import org.slf4j.LoggerFactory;
 final class PeerLink {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
-
-  private static final int PING_BYTES = 8;
-  private static final int STREAM_QUEUE_BYTES = 1 << 20;
 
   private enum State {
     WAITING,
@@ -62,7 +56,7 @@ final class PeerLink {
   private List<URI> urls;
   private int attempt;
   private State state = State.WAITING;
-  private @Nullable GrpcClientRequest<PeerFrame, PeerWelcome> stream;
+  private @Nullable FrameChannel stream;
 
   /** Attempts in a row that the machine of the member has refused. */
   private int refusedAttempts;
@@ -75,7 +69,7 @@ final class PeerLink {
 
   PeerLink(PeerNetwork network, long memberId, List<URI> urls) {
     this.network = network;
-    this.loop = network.loop();
+    this.loop = network.raftLoop();
     this.self = network.self();
     this.config = network.config();
     this.events = network.events();
@@ -85,7 +79,7 @@ final class PeerLink {
     this.outbox = new Outbox(config.maxOutboxBytes());
     this.liveness = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
     this.backoff = new Backoff(config.minBackoffNs(), config.maxBackoffNs(), network.random());
-    this.client = network.newClient();
+    this.client = network.newClient(network.warnings());
   }
 
   /** Connects, and reconnects until the link is closed. */
@@ -118,15 +112,14 @@ final class PeerLink {
 
   /** Writes messages of the outbox to the stream until its queue is full. */
   void flush() {
-    GrpcClientRequest<PeerFrame, PeerWelcome> open = stream;
+    FrameChannel open = stream;
     if (state != State.OPEN || open == null) {
       return;
     }
-    while (!outbox.isEmpty() && !open.writeQueueFull()) {
+    while (!outbox.isEmpty() && !open.isFull()) {
       PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
       meter.sentBytes.add(frame.getSerializedSize());
-      int current = attempt;
-      open.write(frame).onFailure(cause -> disconnected(current, cause));
+      open.write(frame);
     }
     unreachableReported = false;
   }
@@ -150,42 +143,65 @@ final class PeerLink {
     URI url = urls.get(current % urls.size());
     loop.timer(config.connectTimeoutNs(), () -> connectTimedOut(current));
     client
-        .request(url, PeerGrpc.deliverClient())
+        .upgrade(url)
+        .compose(network::takeOver)
         .onSuccess(opened -> greet(current, opened))
         .onFailure(cause -> disconnected(current, cause));
   }
 
-  private void greet(int of, GrpcClientRequest<PeerFrame, PeerWelcome> opened) {
+  private void greet(int of, FrameChannel opened) {
     if (of != attempt || state != State.CONNECTING) {
-      opened.cancel();
+      opened.close();
       return;
     }
     stream = opened;
-    opened.setWriteQueueMaxSize(STREAM_QUEUE_BYTES);
-    opened.exceptionHandler(cause -> disconnected(of, cause));
-    opened.drainHandler(ready -> flush());
-    opened
-        .response()
-        .onSuccess(response -> receive(of, response))
-        .onFailure(cause -> disconnected(of, cause));
-    opened
-        .write(PeerFrame.newBuilder().setGreeting(self.greeting(memberId)).build())
-        .onFailure(cause -> disconnected(of, cause));
+    opened.open(new Responses(of));
+    opened.write(PeerFrame.newBuilder().setGreeting(self.greeting(memberId)).build());
   }
 
-  private void receive(int of, GrpcClientResponse<PeerFrame, PeerWelcome> response) {
-    response.handler(welcome -> welcomed(of, welcome));
-    response.exceptionHandler(cause -> disconnected(of, cause));
-    response.endHandler(
-        end -> disconnected(of, new PeerUnavailableException("the member closed the stream")));
+  /** The events of one attempt's stream. */
+  private final class Responses implements FrameChannel.Listener {
+    private final int of;
+
+    Responses(int of) {
+      this.of = of;
+    }
+
+    @Override
+    public void received(PeerFrame frame) {
+      switch (frame.getBodyCase()) {
+        case WELCOME -> welcomed(of, frame.getWelcome());
+        case PONG -> {
+          meter.roundTripsNs().record(Math.max(0, loop.nowNs() - frame.getPong()));
+          liveness.reset();
+        }
+        case RECEIVING -> liveness.reset();
+        case GREETING, BATCH, PING, BODY_NOT_SET -> unreadable();
+      }
+    }
+
+    @Override
+    public void unreadable() {
+      closed(new PeerUnavailableException("its response cannot be read"));
+    }
+
+    @Override
+    public void closed(Throwable cause) {
+      disconnected(of, cause);
+    }
+
+    @Override
+    public void drained() {
+      flush();
+    }
   }
 
   private void welcomed(int of, PeerWelcome welcome) {
-    if (of != attempt || state != State.CONNECTING) {
+    if (welcome.getRefusal() != PeerWelcome.Refusal.NONE) {
+      refused(of, welcome); // an open stream, too, when this member has been removed or replaced
       return;
     }
-    if (welcome.getRefusal() != PeerWelcome.Refusal.NONE) {
-      refused(of, welcome);
+    if (state != State.CONNECTING) {
       return;
     }
     LOG.info("connected to member {}, version {}", events.name(memberId), welcome.getVersion());
@@ -224,7 +240,7 @@ final class PeerLink {
   }
 
   private void ping(int of) {
-    GrpcClientRequest<PeerFrame, PeerWelcome> open = stream;
+    FrameChannel open = stream;
     if (of != attempt || state != State.OPEN || open == null) {
       return;
     }
@@ -235,18 +251,8 @@ final class PeerLink {
               "no response for " + TimeUnit.NANOSECONDS.toMillis(config.linkTimeoutNs()) + " ms"));
       return;
     }
-    long sentNs = loop.nowNs();
-    open.connection()
-        .ping(Buffer.buffer(new byte[PING_BYTES]))
-        .onSuccess(pong -> pingAnswered(of, sentNs));
+    open.write(PeerFrame.newBuilder().setPing(loop.nowNs()).build());
     schedulePing(of);
-  }
-
-  private void pingAnswered(int of, long sentNs) {
-    meter.roundTripsNs().record(loop.nowNs() - sentNs);
-    if (of == attempt) {
-      liveness.reset();
-    }
   }
 
   private void disconnected(int of, Throwable cause) {
@@ -286,11 +292,11 @@ final class PeerLink {
   }
 
   private void dropStream() {
-    GrpcClientRequest<PeerFrame, PeerWelcome> old = stream;
+    FrameChannel old = stream;
     stream = null;
     outbox.clear();
     if (old != null) {
-      old.connection().close();
+      old.close();
     }
   }
 

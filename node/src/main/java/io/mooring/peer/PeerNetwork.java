@@ -2,11 +2,15 @@ package io.mooring.peer;
 
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.internalpb.PeerMessage;
+import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.mooring.raft.core.Message;
+import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.grpc.server.GrpcProtocol;
@@ -21,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The network between members, seen from one of them. It keeps a {@link PeerLink} to every other
@@ -35,13 +40,14 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class PeerNetwork {
 
-  /** Batches of messages that may wait for the peer loop; one turn of Raft creates one batch. */
+  /** Batches of messages that may wait for their links; one turn of Raft creates one batch. */
   private static final int MAILBOX_BATCHES = 4_096;
 
   /** Far above the size of a cluster. */
   private static final int MAX_GUESTS = 32;
 
   private final VertxLoop loop;
+  private final VertxLoop peerLoop;
   private final PeerIdentity self;
   private final PeerConfig config;
   private final PeerEvents events;
@@ -49,20 +55,22 @@ public final class PeerNetwork {
   private final Mailbox<List<Message>> outgoing;
   private final PeerWarnings warnings;
   private final PeerEndpoint endpoint;
+  private final PeerSessions sessions;
 
   /** For each loop that has asked another member. Renewals of leases thus avoid the raft thread. */
   private final Map<Loop, PeerCalls> calls = new ConcurrentHashMap<>();
 
   private final SnapshotSender snapshots;
 
-  /** Changed on the peer loop only; read by any thread. */
+  /** Changed on the raft loop only; read by any thread. */
   private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
 
   private final Map<Long, PeerMeter> meters = new ConcurrentHashMap<>();
 
   private final PeerMeter strangers = new PeerMeter();
 
-  private final Map<Long, List<URI>> guests = new HashMap<>();
+  /** Changed on the raft loop only; read by any thread. */
+  private final Map<Long, List<URI>> guests = new ConcurrentHashMap<>();
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
   private volatile boolean closed;
@@ -70,24 +78,26 @@ public final class PeerNetwork {
   /**
    * Creates a network without any links.
    *
-   * @param loop the peer loop
+   * @param raftLoop carries the messages of Raft
+   * @param peerLoop runs the listeners, answers requests, and carries snapshots
    * @param requests answers the requests of other members
-   * @param seed seed of the jitter between attempts to connect
    */
   public PeerNetwork(
-      VertxLoop loop,
+      VertxLoop raftLoop,
+      VertxLoop peerLoop,
       PeerIdentity self,
       PeerConfig config,
       PeerEvents events,
-      PeerRequestHandler requests,
-      long seed) {
-    this.loop = loop;
+      PeerRequestHandler requests) {
+    this.loop = raftLoop;
+    this.peerLoop = peerLoop;
     this.self = self;
     this.config = config;
     this.events = events;
-    this.random = new Random(seed);
+    this.random = new Random(self.process());
     this.outgoing = new Mailbox<>(loop, MAILBOX_BATCHES, this::deliver);
     this.warnings = new PeerWarnings(loop);
+    this.sessions = new PeerSessions(this);
     this.snapshots = new SnapshotSender(this);
     this.endpoint = new PeerEndpoint(this, requests);
   }
@@ -116,12 +126,12 @@ public final class PeerNetwork {
    *     called when the member is removed or a newer transfer to it replaces this one
    */
   public void sendSnapshot(long memberId, long term, SnapshotSource source, Runnable ended) {
-    loop.execute(() -> snapshots.send(memberId, term, source, ended));
+    peerLoop.execute(() -> snapshots.send(memberId, term, source, ended));
   }
 
   /** Cancels all outgoing snapshots, without calling their {@code ended}. Any thread. */
   public void cancelSnapshots(String reason) {
-    loop.execute(() -> snapshots.cancelAll(reason));
+    peerLoop.execute(() -> snapshots.cancelAll(reason));
   }
 
   /** Accepts snapshots of other members. To be called before anything is bound or connected. */
@@ -187,8 +197,11 @@ public final class PeerNetwork {
           links.values().forEach(PeerLink::close);
           links.clear();
           calls.forEach((caller, own) -> caller.execute(own::close));
-          snapshots.close();
-          done.complete();
+          peerLoop.execute(
+              () -> {
+                snapshots.close();
+                done.complete();
+              });
         });
     return done.future();
   }
@@ -217,7 +230,8 @@ public final class PeerNetwork {
     guests.keySet().removeAll(current.removed());
     Map<Long, List<URI>> wanted = new HashMap<>(guests);
     wanted.putAll(current.urls());
-    snapshots.retainMembers(wanted.keySet());
+    Set<Long> members = Set.copyOf(wanted.keySet());
+    peerLoop.execute(() -> snapshots.retainMembers(members));
     links
         .entrySet()
         .removeIf(
@@ -241,19 +255,44 @@ public final class PeerNetwork {
         });
   }
 
-  // For the classes of this package, on the peer loop.
+  // For the classes of this package, on the raft loop.
+
+  /** Begins to receive Raft messages on a connection that another process has opened. */
+  void receive(FrameChannel channel) {
+    new PeerReceiver(this, sessions, channel).start();
+  }
 
   /** Links to a member that has greeted this one correctly, whether or not the table lists it. */
-  void greeted(long memberId, List<String> peerUrls) {
-    List<URI> urls = PeerAddresses.reachable(peerUrls);
+  void greeted(PeerGreeting greeting) {
+    long memberId = greeting.getFrom();
+    List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());
     boolean accepted = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
     if (!urls.isEmpty() && accepted && !urls.equals(guests.put(memberId, urls))) {
       updateLinks();
     }
   }
 
-  Loop loop() {
+  /** Returns whether Raft messages of a member can arrive now. */
+  boolean receivesFrom(long memberId) {
+    return sessions.receivesFrom(memberId);
+  }
+
+  PeerEvents events() {
+    return events;
+  }
+
+  PeerWarnings warnings() {
+    return warnings;
+  }
+
+  // For the classes of this package, on any loop.
+
+  Loop raftLoop() {
     return loop;
+  }
+
+  Loop peerLoop() {
+    return peerLoop;
   }
 
   PeerIdentity self() {
@@ -264,21 +303,29 @@ public final class PeerNetwork {
     return config;
   }
 
-  /** Returns whether Raft messages of a member can arrive now. */
-  boolean receivesFrom(long memberId) {
-    return endpoint.receivesFrom(memberId);
-  }
-
-  PeerEvents events() {
-    return events;
-  }
-
   Random random() {
     return random;
   }
 
-  PeerWarnings warnings() {
-    return warnings;
+  /** See {@link PeerIdentity#check}. */
+  PeerWelcome check(PeerGreeting greeting) {
+    return self.check(greeting, addresses.removed());
+  }
+
+  /** Moves a connection that has just been upgraded to the raft loop. */
+  Future<FrameChannel> takeOver(Channel channel) {
+    return FrameChannel.takeOver(channel, loop, config.maxFrameBytes());
+  }
+
+  /**
+   * Decodes a Raft message.
+   *
+   * @return null when it is malformed, for another member, or not from the sender of its stream
+   */
+  @Nullable Message decode(PeerMessage encoded, long senderId) {
+    return encoded.getFrom() == senderId && encoded.getTo() == self.memberId()
+        ? MessageCodec.decode(encoded)
+        : null;
   }
 
   PeerAddresses addresses() {
@@ -296,11 +343,7 @@ public final class PeerNetwork {
     return events.name(memberId);
   }
 
-  PeerClient newClient() {
-    return newClient(warnings);
-  }
-
-  private PeerClient newClient(PeerWarnings ofItsLoop) {
+  PeerClient newClient(PeerWarnings ofItsLoop) {
     return new PeerClient(
         loop.context().owner(),
         self.tls(),

@@ -7,7 +7,6 @@ import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.raft.core.Message;
-import io.vertx.grpc.server.GrpcServerRequest;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -15,73 +14,105 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives the Raft messages of one other member. The first frame must be a greeting that {@link
- * PeerEndpoint} accepts. Messages for another member, or from another one than has greeted, are
- * dropped before Raft sees them (R17).
+ * PeerSessions} accepts. Messages for another member, or from another one than has greeted, are
+ * dropped before Raft sees them (R17). Confined to the raft loop.
  */
-final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
+final class PeerReceiver implements FrameChannel.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerReceiver.class);
 
+  private final PeerNetwork network;
+  private final PeerSessions sessions;
+  private final FrameChannel channel;
+  private final PeerConfig config;
+  private final LivenessTimer liveness;
   private boolean greeted;
+  private boolean ended;
+
+  /** Whether a ping has arrived in the current interval. */
+  private boolean pinged;
 
   /** The sender; 0 before its greeting. */
   private long memberId;
 
-  PeerReceiver(
-      PeerNetwork network,
-      PeerEndpoint endpoint,
-      GrpcServerRequest<PeerFrame, PeerWelcome> request) {
-    super(network, endpoint, request);
+  PeerReceiver(PeerNetwork network, PeerSessions sessions, FrameChannel channel) {
+    this.network = network;
+    this.sessions = sessions;
+    this.channel = channel;
+    this.config = network.config();
+    this.liveness = new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
   }
 
-  @Override
   void start() {
-    super.start();
-    request.errorHandler(error -> unreadable());
-    loop.timer(network.config().connectTimeoutNs(), this::greetingTimedOut);
+    network.raftLoop().timer(config.connectTimeoutNs(), this::greetingTimedOut);
+    channel.open(this);
   }
 
   @Override
-  void received(PeerFrame frame) {
+  public void received(PeerFrame frame) {
     switch (frame.getBodyCase()) {
       case GREETING -> greeting(frame.getGreeting());
       case BATCH -> batch(frame.getBatch());
+      case PING -> {
+        pinged = true;
+        respond(PeerFrame.newBuilder().setPong(frame.getPing()));
+      }
+      case WELCOME, PONG, RECEIVING -> malformed("a response in place of a request");
       case BODY_NOT_SET -> malformed("an empty frame");
     }
   }
 
+  @Override
+  public void unreadable() {
+    malformed("a frame that cannot be read");
+  }
+
+  @Override
+  public void closed(Throwable cause) {
+    LOG.debug("the stream from member {} broke: {}", network.name(memberId), cause.toString());
+    end();
+  }
+
   private void greetingTimedOut() {
-    if (!greeted && !isEnded()) {
+    if (!greeted && !ended) {
       malformed("no greeting");
     }
   }
 
-  @Override
-  void unreadable() {
-    if (!isEnded()) {
-      malformed("a frame that cannot be read");
+  /**
+   * A sender that vanishes, by a power cut or behind a partition, leaves a connection that looks
+   * healthy for ever. Every sender pings, so silence shows that it is gone.
+   */
+  private void checkLiveness() {
+    if (ended) {
+      return;
     }
-  }
-
-  @Override
-  void broken(String reason) {
-    LOG.debug("the stream from member {} broke: {}", network.name(memberId), reason);
-    end();
-  }
-
-  @Override
-  void silent() {
-    network
-        .warnings()
-        .warn("closing the stream from member " + network.name(memberId) + ": it is silent");
-    end();
-  }
-
-  @Override
-  void senderFinished() {
-    if (!isEnded()) {
+    if (channel.takeBytesArrived()) {
+      liveness.reset();
+      if (!pinged) { // on a slow network the ping waits behind large entries
+        respond(PeerFrame.newBuilder().setReceiving(true));
+      }
+    } else if (liveness.tick()) {
+      network
+          .warnings()
+          .warn("closing the stream from member " + network.name(memberId) + ": it is silent");
       end();
-      PeerGrpc.respond(() -> request.response().end());
+      channel.close();
+      return;
+    }
+    pinged = false;
+    network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
+  }
+
+  /** Returns whether the stream has ended, or its sender would have reconnected by now. */
+  boolean seemsDead() {
+    return ended || liveness.missedIntervals() >= config.linkTimeoutNs() / config.pingIntervalNs();
+  }
+
+  /** Drops the response if the sender has not read the earlier ones. */
+  private void respond(PeerFrame.Builder response) {
+    if (!channel.isFull()) {
+      channel.write(response.build());
     }
   }
 
@@ -90,7 +121,7 @@ final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
       malformed("a second greeting");
       return;
     }
-    PeerWelcome answer = endpoint.acceptMessages(greeting, this);
+    PeerWelcome answer = sessions.accept(greeting, this);
     if (answer.getRefusal() != Refusal.NONE) {
       network
           .warnings()
@@ -100,8 +131,8 @@ final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
     }
     greeted = true;
     memberId = greeting.getFrom();
-    request.response().write(answer);
-    watchLiveness();
+    respond(PeerFrame.newBuilder().setWelcome(answer));
+    network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
   private void batch(PeerBatch batch) {
@@ -109,15 +140,15 @@ final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
       malformed("messages before a greeting");
       return;
     }
-    if (endpoint.wasRemoved(memberId)) {
-      refuse(PeerEndpoint.refusal(Refusal.REMOVED, "removed from the cluster"));
+    if (network.addresses().removed().contains(memberId)) {
+      refuse(PeerIdentity.refusal(Refusal.REMOVED, "removed from the cluster"));
       return;
     }
     PeerMeter meter = network.meter(memberId);
     List<Message> messages = new ArrayList<>(batch.getMessagesCount());
     long bytes = 0;
     for (PeerMessage encoded : batch.getMessagesList()) {
-      Message message = decode(encoded, memberId);
+      Message message = network.decode(encoded, memberId);
       if (message == null) {
         meter.receivedFailures.increment();
         network
@@ -141,32 +172,29 @@ final class PeerReceiver extends IncomingStream<PeerFrame, PeerWelcome> {
 
   /** Ends the stream because another process sends as this member from now on. */
   void replaced(String reason) {
-    if (!isEnded()) {
+    if (!ended) {
       network
           .warnings()
           .warn("closing the stream from member " + network.name(memberId) + ": " + reason);
-      boolean dead = seemsDead();
-      refuse(PeerEndpoint.refusal(Refusal.TWICE, reason));
-      if (dead) {
-        request.connection().close();
-      }
+      refuse(PeerIdentity.refusal(Refusal.TWICE, reason));
     }
   }
 
   private void malformed(String what) {
     network.warnings().warn("refused a peer stream: " + what);
-    refuse(PeerEndpoint.refusal(Refusal.MALFORMED, what));
+    refuse(PeerIdentity.refusal(Refusal.MALFORMED, what));
   }
 
   private void refuse(PeerWelcome refusal) {
     end();
-    PeerGrpc.respond(() -> request.response().end(refusal));
+    channel.closeAfter(
+        PeerFrame.newBuilder().setWelcome(refusal).build(), config.connectTimeoutNs());
   }
 
   private void end() {
-    markEnded();
+    ended = true;
     if (greeted) {
-      endpoint.streamEnded(memberId, this);
+      sessions.streamEnded(memberId, this);
     }
   }
 }

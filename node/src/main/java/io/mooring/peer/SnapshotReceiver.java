@@ -5,6 +5,7 @@ import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
+import io.mooring.eventloop.Loop;
 import io.mooring.raft.core.Message;
 import io.vertx.grpc.server.GrpcServerRequest;
 import org.jspecify.annotations.Nullable;
@@ -17,11 +18,17 @@ import org.slf4j.LoggerFactory;
  * heap. It acknowledges each chunk but the last, see {@link ChunkWindow}. Confined to the peer
  * loop.
  */
-final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswer> {
+final class SnapshotReceiver {
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
 
+  private final PeerNetwork network;
+  private final Loop loop;
+  private final GrpcServerRequest<TransferFrame, TransferAnswer> request;
   private final SnapshotSink sink;
+
+  /** Expires when the sender has vanished: it pings for as long as it lives. */
+  private final LivenessTimer liveness;
 
   /** The snapshot and its meter; null before the header. */
   private SnapshotSink.@Nullable Arriving arriving;
@@ -35,27 +42,50 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   private boolean acknowledges;
   private long loadedChunks;
   private boolean complete;
+  private boolean ended;
 
   SnapshotReceiver(
       PeerNetwork network,
-      PeerEndpoint endpoint,
       GrpcServerRequest<TransferFrame, TransferAnswer> request,
       SnapshotSink sink) {
-    super(network, endpoint, request);
+    this.network = network;
+    this.loop = network.peerLoop();
+    this.request = request;
     this.sink = sink;
+    this.liveness =
+        new LivenessTimer(network.config().streamTimeoutNs(), network.config().pingIntervalNs());
   }
 
-  @Override
   void start() {
     request.pause();
-    super.start();
+    request.handler(this::received);
+    request.exceptionHandler(cause -> broken(cause.toString()));
     request.errorHandler(error -> broken(error.toString()));
-    watchLiveness();
+    request.invalidMessageHandler(
+        invalid -> refuse(Refusal.MALFORMED, "a frame that cannot be read"));
+    request.endHandler(end -> senderFinished());
+    request.connection().pingHandler(ping -> liveness.reset());
+    loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
     request.fetch(1);
   }
 
-  @Override
-  void received(TransferFrame frame) {
+  private void checkLiveness() {
+    if (ended) {
+      return;
+    }
+    if (liveness.tick()) {
+      broken("the sender is silent");
+      request.connection().close();
+    } else {
+      loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
+    }
+  }
+
+  private void received(TransferFrame frame) {
+    if (ended) {
+      return;
+    }
+    liveness.reset();
     switch (frame.getBodyCase()) {
       case HEADER -> header(frame.getHeader());
       case CHUNK -> chunk(frame.getChunk().toByteArray());
@@ -69,13 +99,14 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
       refuse(Refusal.MALFORMED, "a second header");
       return;
     }
-    PeerWelcome welcome = endpoint.acceptSnapshot(header.getGreeting());
+    PeerWelcome welcome = network.check(header.getGreeting());
     if (welcome.getRefusal() != Refusal.NONE) {
       refuse(welcome.getRefusal(), welcome.getText());
       return;
     }
+    network.raftLoop().execute(() -> network.greeted(header.getGreeting()));
     memberId = header.getGreeting().getFrom();
-    Message message = decode(header.getSnapshot(), memberId);
+    Message message = network.decode(header.getSnapshot(), memberId);
     if (!(message instanceof Message.InstallSnapshot snapshot) || !message.isWellFormed()) {
       refuse(Refusal.MALFORMED, "the header describes no snapshot for this member");
       return;
@@ -121,7 +152,7 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   }
 
   private void loaded(SnapshotSink.Arriving into, boolean last) {
-    if (isEnded()) {
+    if (ended) {
       return;
     }
     complete = last;
@@ -140,44 +171,32 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   }
 
   private void installed(boolean installed) {
-    if (!isEnded()) {
+    if (!ended) {
       end(installed);
       String text = installed ? "installed" : "not needed, or installing it failed";
       respond(TransferAnswer.newBuilder().setInstalled(installed).setText(text).build());
     }
   }
 
-  @Override
-  void unreadable() {
-    refuse(Refusal.MALFORMED, "a frame that cannot be read");
-  }
-
   /** Called for the frame after the last chunk, and at the end of the stream. */
-  @Override
-  void senderFinished() {
+  private void senderFinished() {
     if (!complete) {
       refuse(Refusal.MALFORMED, "the stream ended before the last chunk");
     }
   }
 
-  @Override
-  void broken(String reason) {
-    if (!isEnded()) {
-      LOG.warn("the snapshot from member {} broke off: {}", network.name(memberId), reason);
+  private void broken(String reason) {
+    if (!ended) {
       end(false);
       if (arriving != null) {
+        LOG.warn("the snapshot from member {} broke off: {}", network.name(memberId), reason);
         arriving.suspend();
       }
     }
   }
 
-  @Override
-  void silent() {
-    broken("the sender is silent");
-  }
-
   private void refuse(Refusal refusal, String text) {
-    if (!isEnded()) {
+    if (!ended) {
       LOG.warn("refused the snapshot from member {}: {}", network.name(memberId), text);
       abandon();
       respond(TransferAnswer.newBuilder().setRefusal(refusal).setText(text).build());
@@ -192,7 +211,7 @@ final class SnapshotReceiver extends IncomingStream<TransferFrame, TransferAnswe
   }
 
   private void end(boolean installed) {
-    markEnded();
+    ended = true;
     if (meter != null) {
       meter.ended(installed, loop.nowNs() - startedNs);
     }

@@ -46,6 +46,7 @@ final class SnapshotSender {
   private final PeerNetwork network;
   private final Loop loop;
   private final PeerConfig config;
+  private final PeerWarnings warnings;
   private final ArrayDeque<Request> waiting = new ArrayDeque<>();
   private final Map<Long, Transfer> running = new HashMap<>();
 
@@ -63,7 +64,8 @@ final class SnapshotSender {
 
   SnapshotSender(PeerNetwork network) {
     this.network = network;
-    this.loop = network.loop();
+    this.loop = network.peerLoop();
+    this.warnings = new PeerWarnings(loop);
     this.config = network.config();
   }
 
@@ -291,7 +293,7 @@ final class SnapshotSender {
     /** One connection of the transfer, with one stream. It ignores all events once it is closed. */
     private final class Connection {
 
-      private final PeerClient client = network.newClient();
+      private final PeerClient client = network.newClient(warnings);
 
       /** Expires when the receiver no longer answers pings. */
       private final LivenessTimer liveness =

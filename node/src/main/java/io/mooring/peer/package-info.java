@@ -2,8 +2,10 @@
  * The network between members: one stream of Raft messages to every other member, the listener for
  * their streams, requests to the leader, and the transfer of whole snapshots.
  *
- * <p>Everything here runs on the peer loop. Messages enter and leave it through bounded mailboxes;
- * a message that finds a mailbox full is dropped, because Raft sends again whatever matters.
+ * <p>The streams of Raft messages run on the event loop of Raft, see {@code FrameChannel}. They
+ * enter and leave Raft through bounded mailboxes; a message that finds a mailbox full is dropped,
+ * because Raft sends again whatever matters. The listeners and all calls of gRPC, that is requests
+ * and snapshots, run on the peer loop. A request is sent from the loop that needs its answer.
  *
  * <p>This package never interprets a Raft message; it only checks sender and recipient.
  */

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds Raft and the network between members to one event loop.
+ * Binds Raft and the links to the other members to one event loop.
  *
  * <p>The two share a thread because a write crosses between them several times. The thread that
  * decides on a message also sends it, and the thread that reads a message also hands it to Raft, so
@@ -62,9 +62,9 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
      * Builds the parts; nothing runs yet. Called once, on the event loop.
      *
      * @param raftLoop an exception in one of its tasks ends the member
-     * @param peerLoop the same event loop; an exception is logged, and only ends a connection
+     * @param linkLoop the same event loop; an exception is logged, and only ends a connection
      */
-    Parts build(VertxLoop raftLoop, VertxLoop peerLoop);
+    Parts build(VertxLoop raftLoop, VertxLoop linkLoop);
   }
 
   private final FatalHandler fatal;

@@ -9,6 +9,7 @@ import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerConfig;
+import io.mooring.peer.PeerEndpoint;
 import io.mooring.peer.PeerEvents;
 import io.mooring.peer.PeerIdentity;
 import io.mooring.peer.PeerMeter;
@@ -41,10 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterNetwork implements RaftVerticle.Network, PeerEvents, SnapshotService.Carrier {
 
-  private static final String GRPC = "application/grpc";
-
   private final MemberCore core;
-  private final VertxLoop loop;
+  private final VertxLoop peerLoop;
   private final LeaderRequestHandler leaderRequests;
   private final PeerNetwork network;
   private final VersionPage version;
@@ -55,32 +54,31 @@ final class ClusterNetwork implements RaftVerticle.Network, PeerEvents, Snapshot
   /** The member table that the links correspond to. Belongs to the apply thread once that runs. */
   private @Nullable MemberTable followed;
 
-  private @Nullable InternalListeners listeners;
+  private volatile @Nullable InternalListeners listeners;
 
   /** Builds the network; it connects and binds nothing before {@link #start}. */
-  ClusterNetwork(MemberCore core, VertxLoop loop) {
+  ClusterNetwork(MemberCore core, VertxLoop raftLoop) {
     this.core = core;
-    this.loop = loop;
+    this.peerLoop = core.loops().peer();
     NodeConfig config = core.config();
     MemberInfo info = core.info();
-    SecureRandom random = new SecureRandom();
-    this.leaderRequests = new LeaderRequestHandler(loop, info, core.apply()::view);
+    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, core.apply()::view);
     this.version = new VersionPage(info);
     this.network =
         new PeerNetwork(
-            loop,
+            raftLoop,
+            peerLoop,
             new PeerIdentity(
                 info.clusterId(),
                 info.memberId(),
                 info.ownVersion(),
-                random.nextLong() | 1,
+                new SecureRandom().nextLong() | 1,
                 config.urls().advertisePeer(),
                 core.tls().peers()),
             PeerConfig.of(
                 ConsensusSettings.maxEntryBytes(config), config.timing().electionTimeoutNs()),
             this,
-            leaderRequests,
-            random.nextLong());
+            leaderRequests);
   }
 
   /**
@@ -104,14 +102,14 @@ final class ClusterNetwork implements RaftVerticle.Network, PeerEvents, Snapshot
       network.update(new PeerAddresses(urls(known), Set.of()));
     }
     return InternalListeners.start(
-            loop, core.config().urls().listenPeer(), core.tls().peers(), this::handle)
+            peerLoop, core.config().urls().listenPeer(), core.tls().peers(), this::handle)
         .onSuccess(bound -> listeners = bound)
         .mapEmpty();
   }
 
+  /** Runs on the peer loop. */
   private void handle(HttpServerRequest request) {
-    String type = request.getHeader("content-type");
-    if (type != null && type.startsWith(GRPC)) {
+    if (PeerEndpoint.serves(request)) {
       network.endpoint().handle(request);
     } else if (request.path().equals(VersionPage.PATH)) {
       version.handle(request);
@@ -164,7 +162,7 @@ final class ClusterNetwork implements RaftVerticle.Network, PeerEvents, Snapshot
     return raft().received(messages, bytes);
   }
 
-  /** Runs on the transfer thread. */
+  /** Runs on the peer loop. */
   @Override
   public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
     return raft().received(caller, snapshot);

@@ -24,6 +24,9 @@ final class InternalListeners {
 
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
+  /** With the 64 KiB of HTTP/2, a round trip of 10 ms would limit a snapshot to 6 MB a second. */
+  private static final int WINDOW_BYTES = 4 << 20;
+
   /** Closes connections without traffic; members ping each other far more often. */
   private static final int IDLE_SECONDS = 120;
 
@@ -64,6 +67,8 @@ final class InternalListeners {
             .setMaxHeaderSize(MAX_HEADER_BYTES)
             .setIdleTimeout(idleSeconds)
             .setIdleTimeoutUnit(TimeUnit.SECONDS);
+    options.setHttp2ConnectionWindowSize(WINDOW_BYTES);
+    options.getInitialSettings().setInitialWindowSize(WINDOW_BYTES);
     HttpServer server =
         loop.context()
             .owner()

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Responds to requests of other members. A description of the cluster is available from the start;
  * requests to the leader (renew leases, promote a learner) are refused until this member serves and
- * leads. Runs on the event loop of the network between members.
+ * leads. Runs on the peer loop, so the renewals of followers take no time from Raft.
  */
 final class LeaderRequestHandler implements PeerRequestHandler {
 

@@ -12,6 +12,7 @@ import io.mooring.snapshot.SnapshotService;
 import io.mooring.tls.HandshakeLimit;
 import io.vertx.core.Deployable;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.transport.Transport;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -24,7 +25,8 @@ import java.util.concurrent.TimeUnit;
  * The threads of one member.
  *
  * <pre>
- *   event loop    Raft and the network between members    {@link RaftVerticle}
+ *   event loop    Raft and its messages                   {@link RaftVerticle}
+ *   event loop    peer URLs: requests and snapshots       {@link ClusterNetwork}
  *   event loop    lease clock and other periodic tasks    {@link LeaseVerticle}
  *   event loops   clients, one loop for each core         ClientVerticle
  *   log           writes and syncs the log
@@ -48,6 +50,7 @@ final class Loops {
   private final TlsOnPlaintextDetector tlsOnPlaintext;
   private final int clientLoops;
   private final VertxLoop caller;
+  private final VertxLoop peer;
   private final ThreadLoop log;
   private final ThreadLoop files;
   private final ThreadLoop apply;
@@ -67,6 +70,7 @@ final class Loops {
     this.tlsOnPlaintext = tlsOnPlaintext;
     this.clientLoops = clientLoops;
     this.caller = new VertxLoop(vertx.getOrCreateContext());
+    this.peer = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
     this.log = new ThreadLoop("log", fatal);
     this.files = new ThreadLoop("log-files", fatal);
     this.apply = new ThreadLoop("apply", fatal);
@@ -92,8 +96,9 @@ final class Loops {
         Vertx.builder()
             .with(
                 VertxLoop.options()
-                    // Raft, lease clock, clients. The caller shares the thread of the last client.
-                    .setEventLoopPoolSize(clientLoops + 2)
+                    // Peers, Raft, leases, clients. The caller shares the thread of the last
+                    // client.
+                    .setEventLoopPoolSize(clientLoops + 3)
                     .setWorkerPoolSize(2)
                     .setInternalBlockingPoolSize(2)
                     .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)
@@ -166,6 +171,10 @@ final class Loops {
   /** Where the futures complete that the thread which starts and stops the member waits for. */
   VertxLoop caller() {
     return caller;
+  }
+
+  VertxLoop peer() {
+    return peer;
   }
 
   ThreadLoop log() {

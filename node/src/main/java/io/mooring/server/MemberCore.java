@@ -119,8 +119,8 @@ final class MemberCore {
   }
 
   /** Builds what runs on the event loop of Raft. */
-  private RaftVerticle.Parts build(VertxLoop raftLoop, VertxLoop peerLoop) {
-    ClusterNetwork peers = new ClusterNetwork(this, peerLoop);
+  private RaftVerticle.Parts build(VertxLoop raftLoop, VertxLoop linkLoop) {
+    ClusterNetwork peers = new ClusterNetwork(this, linkLoop);
     SnapshotService transfers =
         new SnapshotService(
             loops.transfer(),

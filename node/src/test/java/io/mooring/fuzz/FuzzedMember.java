@@ -145,7 +145,12 @@ final class FuzzedMember implements AutoCloseable {
    * @param waitMs how long the member may answer before that
    */
   static void exchange(int port, byte[] input, int waitMs) throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", port)) {
+    exchange(new Socket("127.0.0.1", port), input, waitMs);
+  }
+
+  /** The same on a connection that is open already. */
+  static void exchange(Socket socket, byte[] input, int waitMs) throws IOException {
+    try (socket) {
       socket.setTcpNoDelay(true);
       socket.getOutputStream().write(input);
       InputStream answer = socket.getInputStream();

@@ -18,6 +18,7 @@ import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.testing.Covers;
 import io.mooring.http.Http2Bytes;
+import io.mooring.peer.UpgradedSocket;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -113,7 +114,8 @@ class PeerPortFuzzTest {
         List.of(DescribeCluster.getDefaultInstance()));
   }
 
-  private static final List<String> METHODS = List.of("Deliver", "Transfer", "Ask", "Describe");
+  /** The methods of the streams after the first, which has Raft messages. */
+  private static final List<String> METHODS = List.of("Transfer", "Ask", "Describe");
 
   @Test
   @Covers("X22")
@@ -131,7 +133,7 @@ class PeerPortFuzzTest {
           parts.add(frame(Http2Bytes.SETTINGS, 0, 0));
           byte[] headers = Http2Bytes.headers("/internalpb.Peers/" + METHODS.get(kind));
           parts.add(frame(Http2Bytes.HEADERS, Http2Bytes.END_HEADERS, 1, headers));
-          for (MessageLite message : streams.get(kind)) {
+          for (MessageLite message : streams.get(kind + 1)) {
             byte[] payload = mutator.damage(message.toByteArray(), all);
             for (byte[] part : Http2Bytes.split(Http2Bytes.message(payload), payload.length / 2)) {
               parts.add(frame(Http2Bytes.DATA, 0, 1, part));
@@ -141,6 +143,37 @@ class PeerPortFuzzTest {
           byte[] input = mutator.random().nextInt(3) > 0 ? join(parts) : mutator.damageParts(parts);
           FuzzedMember.exchange(member.peerPort(), input, mutator.random().nextInt(4) == 0 ? 5 : 0);
         },
+        member::assertUnharmed);
+  }
+
+  @Test
+  @Covers("X22")
+  void messagesOfStrangers(TestReporter reporter) {
+    List<MessageLite> frames = new ArrayList<>(streams().get(0));
+    frames.add(PeerFrame.newBuilder().setPing(1).build());
+    List<byte[]> all = frames.stream().map(MessageLite::toByteArray).toList();
+    Fuzzer.run(
+        reporter,
+        "messages of strangers",
+        mutator -> {
+          List<byte[]> parts =
+              all.stream().map(frame -> UpgradedSocket.framed(mutator.damage(frame, all))).toList();
+          byte[] input = mutator.random().nextInt(3) > 0 ? join(parts) : mutator.damageParts(parts);
+          FuzzedMember.exchange(UpgradedSocket.open(member.peerPort()), input, 0);
+        },
+        member::assertUnharmed);
+  }
+
+  @Test
+  @Covers("X22")
+  void upgrades(TestReporter reporter) {
+    List<byte[]> request = new ArrayList<>();
+    UpgradedSocket.REQUEST.lines().forEach(line -> request.add((line + "\r\n").getBytes(US_ASCII)));
+    request.add(UpgradedSocket.framed(streams().get(0).get(0).toByteArray()));
+    Fuzzer.run(
+        reporter,
+        "upgrades of the peer port",
+        mutator -> FuzzedMember.exchange(member.peerPort(), mutator.damageParts(request), 0),
         member::assertUnharmed);
   }
 

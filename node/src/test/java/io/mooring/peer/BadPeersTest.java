@@ -1,6 +1,7 @@
 package io.mooring.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -17,20 +18,17 @@ import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClient;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpVersion;
-import io.vertx.grpc.client.GrpcClientRequest;
+import io.vertx.core.http.HttpServer;
 import io.vertx.grpc.client.GrpcClientResponse;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -80,31 +78,50 @@ class BadPeersTest {
         .build();
   }
 
-  /** Opens a stream to the second member and returns its last response. */
-  private PeerWelcome lastResponse(Consumer<GrpcClientRequest<PeerFrame, PeerWelcome>> write) {
-    Promise<PeerWelcome> last = Promise.promise();
-    PeerWelcome[] newest = {PeerWelcome.getDefaultInstance()};
-    PeerClient client = one.network.newClient();
-    client
-        .request(two.url(), PeerGrpc.deliverClient())
-        .onFailure(last::tryFail)
-        .onSuccess(
-            request -> {
-              request.exceptionHandler(last::tryFail);
-              request
-                  .response()
-                  .onFailure(last::tryFail)
-                  .onSuccess(
-                      response -> {
-                        response.handler(welcome -> newest[0] = welcome);
-                        response.exceptionHandler(last::tryFail);
-                        response.endHandler(end -> last.tryComplete(newest[0]));
-                      });
-              write.accept(request);
-            });
-    PeerWelcome welcome = PeerCluster.await(last.future());
-    client.close();
-    return welcome;
+  /** A stream of Raft messages to the second member, which may break the protocol. */
+  private final class Stream implements AutoCloseable {
+    private final Socket socket;
+    private final DataInputStream in;
+
+    Stream() throws IOException {
+      socket = UpgradedSocket.open(two.url().getPort());
+      in = new DataInputStream(socket.getInputStream());
+    }
+
+    void write(byte[] bytes) throws IOException {
+      socket.getOutputStream().write(bytes);
+    }
+
+    PeerFrame read() throws IOException {
+      return PeerFrame.parseFrom(in.readNBytes(in.readInt()));
+    }
+
+    /** Reads until the member refuses the stream. */
+    PeerWelcome refusal() throws IOException {
+      PeerWelcome welcome;
+      do {
+        welcome = read().getWelcome();
+      } while (welcome.getRefusal() == Refusal.NONE);
+      return welcome;
+    }
+
+    @Override
+    public void close() throws IOException {
+      socket.close();
+    }
+  }
+
+  private static byte[] bytes(PeerFrame frame) {
+    return UpgradedSocket.framed(frame.toByteArray());
+  }
+
+  private PeerWelcome refusalOf(PeerFrame... frames) throws IOException {
+    try (Stream stream = new Stream()) {
+      for (PeerFrame frame : frames) {
+        stream.write(bytes(frame));
+      }
+      return stream.refusal();
+    }
   }
 
   private void assertTwoStillWorks() {
@@ -117,15 +134,14 @@ class BadPeersTest {
 
   @Test
   @Covers("B89")
-  void aRefusalStatesItsReason() {
-    PeerWelcome wrongCluster =
-        lastResponse(stream -> stream.write(frame(greeting().setClusterId(0xC2))));
+  void aRefusalStatesItsReason() throws IOException {
+    PeerWelcome wrongCluster = refusalOf(frame(greeting().setClusterId(0xC2)));
     assertThat(wrongCluster.getRefusal()).isEqualTo(Refusal.WRONG_CLUSTER);
     assertThat(wrongCluster.getText()).isEqualTo("cluster ID mismatch: this is c1, not c2");
-    PeerWelcome recipient = lastResponse(stream -> stream.write(frame(greeting().setTo(7))));
+    PeerWelcome recipient = refusalOf(frame(greeting().setTo(7)));
     assertThat(recipient.getRefusal()).isEqualTo(Refusal.WRONG_RECIPIENT);
     assertThat(recipient.getText()).isEqualTo("this is member 2, not 7");
-    PeerWelcome itself = lastResponse(stream -> stream.write(frame(greeting().setFrom(2))));
+    PeerWelcome itself = refusalOf(frame(greeting().setFrom(2)));
     assertThat(itself.getRefusal()).isEqualTo(Refusal.WRONG_RECIPIENT);
     assertTwoStillWorks();
   }
@@ -148,14 +164,11 @@ class BadPeersTest {
 
   @Test
   @Covers("X22")
-  void strangersUseNoMemoryForEver() {
+  void strangersUseNoMemoryForEver() throws IOException {
     for (int i = 0; i < 100; i++) {
       long id = 1_000 + i;
-      lastResponse(
-          stream -> {
-            stream.write(frame(greeting().setFrom(id).addPeerUrls("http://127.0.0.1:1")));
-            stream.end(frame(1));
-          });
+      PeerFrame greeting = frame(greeting().setFrom(id).addPeerUrls("http://127.0.0.1:1"));
+      assertThat(refusalOf(greeting, frame(1), greeting).getText()).isEqualTo("a second greeting");
     }
     assertThat(two.network.meters()).hasSizeLessThan(40);
     assertTwoStillWorks();
@@ -163,30 +176,24 @@ class BadPeersTest {
 
   @Test
   @Covers("B96")
-  void aRefusalNamesBothRangesOfProtocols() {
-    PeerWelcome newer =
-        lastResponse(
-            stream -> stream.write(frame(greeting().setOldestProtocol(5).setNewestProtocol(6))));
+  void aRefusalNamesBothRangesOfProtocols() throws IOException {
+    PeerWelcome newer = refusalOf(frame(greeting().setOldestProtocol(5).setNewestProtocol(6)));
     assertThat(newer.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
     assertThat(newer.getText())
         .isEqualTo(
             "member 3 (9.9.9) supports versions 5 to 6 of the peer protocol,"
                 + " this one (test) 1 to 1");
-    PeerWelcome older =
-        lastResponse(
-            stream -> stream.write(frame(greeting().setOldestProtocol(0).setNewestProtocol(0))));
+    PeerWelcome older = refusalOf(frame(greeting().setOldestProtocol(0).setNewestProtocol(0)));
     assertThat(older.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
     assertTwoStillWorks();
   }
 
   @Test
   @Covers("B91")
-  void aFrameAboveTheLimitEndsTheStream() {
-    lastResponse(
-        stream -> {
-          stream.write(frame(greeting()));
-          stream.write(frame(PeerCluster.CONFIG.maxFrameBytes() + 1));
-        });
+  void aFrameAboveTheLimitEndsTheStream() throws IOException {
+    PeerFrame large = frame(PeerCluster.CONFIG.maxFrameBytes() + 1);
+    assertThat(refusalOf(frame(greeting()), large).getText())
+        .isEqualTo("a frame that cannot be read");
     assertTwoStillWorks();
   }
 
@@ -200,7 +207,7 @@ class BadPeersTest {
                 LeaderAsk.RenewLeases.newBuilder().addAllIds(Collections.nCopies(1_000_000, -1L)))
             .build();
     assertThat(ask.getSerializedSize()).isGreaterThan(PeerCluster.CONFIG.maxFrameBytes());
-    PeerClient client = one.network.newClient();
+    PeerClient client = one.network.newClient(new PeerWarnings(one.loop));
     Future<LeaderAnswer> answer =
         client
             .request(two.url(), PeerGrpc.askClient())
@@ -214,29 +221,60 @@ class BadPeersTest {
 
   @Test
   @Covers("B95")
-  void aStreamWithoutAGreetingTimesOut() {
-    HttpClient http =
-        cluster.vertx.createHttpClient(
-            new HttpClientOptions()
-                .setProtocolVersion(HttpVersion.HTTP_2)
-                .setHttp2ClearTextUpgrade(false));
-    Buffer answer =
-        PeerCluster.await(
-            http.request(
-                    HttpMethod.POST,
-                    two.url().getPort(),
-                    two.url().getHost(),
-                    "/internalpb.Peers/Deliver")
-                .compose(
-                    request -> {
-                      request.exceptionHandler(
-                          closed -> {}); // the member closes the stream after its refusal
-                      request.putHeader("content-type", "application/grpc").sendHead();
-                      return request.response();
-                    })
-                .compose(HttpClientResponse::body));
-    assertThat(answer.toString()).contains("no greeting");
-    PeerCluster.await(http.close());
+  void aStreamWithoutAGreetingTimesOut() throws IOException {
+    try (Stream stream = new Stream()) {
+      assertThat(stream.refusal().getText()).isEqualTo("no greeting");
+      assertThatThrownBy(stream::read).isInstanceOf(EOFException.class);
+    }
     assertTwoStillWorks();
+  }
+
+  @Test
+  void aFrameThatIsNoMessageEndsTheStream() throws IOException {
+    try (Stream stream = new Stream()) {
+      stream.write(new byte[] {0, 0, 0, 2, -1, -1});
+      assertThat(stream.refusal().getText()).isEqualTo("a frame that cannot be read");
+    }
+    assertThat(refusalOf(frame(1)).getText()).isEqualTo("messages before a greeting");
+    assertTwoStillWorks();
+  }
+
+  /** Otherwise a link on a slow network would give up each time before a large entry is through. */
+  @Test
+  void aFrameThatArrivesSlowlyIsAnsweredWithSignsOfLife() throws IOException {
+    try (Stream stream = new Stream()) {
+      stream.write(bytes(frame(greeting())));
+      assertThat(stream.read().hasWelcome()).isTrue();
+      byte[] ping = bytes(PeerFrame.newBuilder().setPing(7).build());
+      for (int i = 0; i < ping.length - 1; i++) {
+        stream.write(new byte[] {ping[i]});
+        assertThat(stream.read().getReceiving()).isTrue();
+      }
+      stream.write(new byte[] {ping[ping.length - 1]});
+      PeerFrame response;
+      do {
+        response = stream.read();
+      } while (response.getReceiving());
+      assertThat(response.getPong()).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void aLinkSaysThatAUrlBelongsToAnotherServer() {
+    HttpServer other =
+        PeerCluster.await(
+            cluster
+                .vertx
+                .createHttpServer()
+                .requestHandler(request -> request.response().setStatusCode(404).end("no"))
+                .listen(0, "127.0.0.1"));
+    URI url = URI.create("http://127.0.0.1:" + other.actualPort());
+    try (CapturedLog log = CapturedLog.of(PeerWarnings.class)) {
+      one.network.update(new PeerAddresses(Map.of(2L, List.of(url)), Set.of()));
+      await()
+          .until(
+              log::take,
+              lines -> lines.contains("WARN " + url + " is no peer URL of Mooring: status 404"));
+    }
   }
 }

@@ -65,6 +65,7 @@ public final class PeerCluster implements AutoCloseable {
     final AtomicBoolean full = new AtomicBoolean();
     public final long id;
     final VertxLoop loop;
+    final VertxLoop peerLoop;
     public PeerNetwork network;
     private HttpServer server;
     private int port;
@@ -72,10 +73,11 @@ public final class PeerCluster implements AutoCloseable {
     Peer(long clusterId, long id) {
       this.id = id;
       loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+      peerLoop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
       listen();
       PeerIdentity self =
           new PeerIdentity(clusterId, id, "test", members.size() + 1, List.of(url()), NO_TLS);
-      network = new PeerNetwork(loop, self, config, this, answers, id);
+      network = new PeerNetwork(loop, peerLoop, self, config, this, answers);
     }
 
     /** Binds the listener again on the same port. */
@@ -83,7 +85,7 @@ public final class PeerCluster implements AutoCloseable {
       Future<HttpServer> listening =
           Future.future(
               bound ->
-                  loop.execute(
+                  peerLoop.execute(
                       () ->
                           vertx
                               .createHttpServer()

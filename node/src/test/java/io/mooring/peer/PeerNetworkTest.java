@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -101,7 +102,7 @@ class PeerNetworkTest {
   }
 
   @Test
-  void aRequestToTheLeaderDoesNotNeedTheLoopOfRaft() {
+  void aRequestToTheLeaderNeedsTheLoopOfRaftOnNeitherMember() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
@@ -110,9 +111,34 @@ class PeerNetworkTest {
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     one.loop.execute(over::join);
+    two.loop.execute(over::join);
     try {
       LeaderAnswer answer = PeerCluster.await(one.network.ask(client, 2, ask, 10 * SECOND_NS));
       assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
+    } finally {
+      over.complete(true);
+    }
+  }
+
+  @Test
+  void anOpenStreamOfMessagesNeedsThePeerLoopOnNeitherMember() {
+    Peer one = cluster.member(1);
+    Peer two = cluster.member(2);
+    cluster.connect(one, two);
+    connected(one, two);
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    CountDownLatch blocked = new CountDownLatch(2);
+    for (Peer member : List.of(one, two)) {
+      member.peerLoop.execute(
+          () -> {
+            blocked.countDown();
+            over.join();
+          });
+    }
+    try {
+      await().until(() -> blocked.getCount() == 0);
+      one.send(new Message.TimeoutNow(1, 2, 3));
+      await().until(() -> two.received.contains(new Message.TimeoutNow(1, 2, 3)));
     } finally {
       over.complete(true);
     }

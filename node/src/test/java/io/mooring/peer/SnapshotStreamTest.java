@@ -124,7 +124,7 @@ class SnapshotStreamTest {
     if (meter != null && meter.snapshotsSent().failed() > 0) {
       action.run();
     } else {
-      one.loop.timer(1_000_000, () -> afterFailure(action));
+      one.peerLoop.timer(1_000_000, () -> afterFailure(action));
     }
   }
 

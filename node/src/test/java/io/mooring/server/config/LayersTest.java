@@ -34,7 +34,8 @@ class LayersTest {
         .isEqualTo(Map.of("default", List.of(URI.create("http://localhost:2380"))));
     assertThat(config.limits())
         .isEqualTo(
-            new NodeConfig.Limits(0, 1_572_864, 128, 10_000, 20_000, 1L << 30, 64L << 20, 15, List.of()));
+            new NodeConfig.Limits(
+                0, 1_572_864, 128, 10_000, 20_000, 1L << 30, 64L << 20, 15, List.of()));
     assertThat(config.timing()).isEqualTo(new NodeConfig.Timing(100, 1000, 600_000_000_000L));
     assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
     assertThat(config.logs().level()).isEqualTo("INFO");
