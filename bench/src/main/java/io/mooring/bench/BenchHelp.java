@@ -46,8 +46,8 @@ final class BenchHelp {
       --against etcd      a real etcd beside them, from the PATH; or etcd=/path/of/etcd
       --endpoints URL,..  a running server or cluster; the keys it gets are deleted at the end
       --members N         clusters of N members [1]
-      --to leader         members that get the requests: leader, followers or all [all]; registry
-                          always uses all
+      --to leader         members that get the requests: leader, followers or all [all; leader
+                          for one client]; registry always uses all
       --user NAME:PASSWORD, --cacert FILE, --cert FILE, --key FILE   for --endpoints
 
     How:

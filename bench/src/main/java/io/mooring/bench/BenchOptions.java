@@ -293,8 +293,14 @@ final class BenchOptions {
     return Math.max(members(), endpoints().size());
   }
 
+  /**
+   * Returns the members that get the requests. A single client uses the leader unless told
+   * otherwise: a write through a follower takes longer, so the outcome of an election would decide
+   * which of two clusters seems faster.
+   */
   Recipients recipients() {
-    return Recipients.named(value("to", Recipients.ALL.toString()));
+    boolean single = clients() == 1 && members() > 1;
+    return Recipients.named(value("to", (single ? Recipients.LEADER : Recipients.ALL).toString()));
   }
 
   int keys() {

@@ -39,6 +39,7 @@ class BenchOptionsTest {
   @Test
   void sendsToAllMembersUnlessOthersAreChosen() {
     assertThat(parse("--members 3").recipients()).isEqualTo(Recipients.ALL);
+    assertThat(parse("--members 3 --clients 1").recipients()).isEqualTo(Recipients.LEADER);
     assertThat(parse("--members 3 --to followers").recipients()).isEqualTo(Recipients.FOLLOWERS);
     assertThat(parse("--endpoints a,b,c --to leader").clusterSize()).isEqualTo(3);
   }
