@@ -132,7 +132,8 @@ final class OutgoingSnapshot implements SnapshotSource {
               new Configuration(members.voters(), List.of(), members.learners()));
       // All data is sent, and a few bytes more with each record.
       this.leastBytes = frozen.snapshot().state().logicalBytes();
-      this.ranges = new ReadAhead(work, readers, view.engine(), frozen.snapshot());
+      long maxBytes = Limits.smaller(Limits.READ_AHEAD_BYTES, Limits.READ_AHEAD_BYTES_HEAP_PART);
+      this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, maxBytes);
       this.deadlineNs = work.nowNs() + PIN_NS;
       work.timer(PIN_NS, this::checkDeadline);
     }
@@ -172,15 +173,12 @@ final class OutgoingSnapshot implements SnapshotSource {
         headerSent = true;
         return Future.succeededFuture(encoder.header());
       }
-      return endSent ? Future.succeededFuture() : ranges.next().compose(this::encode);
+      return endSent ? Future.succeededFuture() : ranges.next().map(this::encode);
     }
 
-    private Future<byte @Nullable []> encode(@Nullable RecordBuffer records) {
-      if (pin.broken()) { // a compaction may have removed what these records should contain
-        return Future.failedFuture(RELEASED);
-      }
+    private byte @Nullable [] encode(@Nullable RecordBuffer records) {
       endSent = records == null;
-      return Future.succeededFuture(records == null ? encoder.end() : encoder.chunk(records));
+      return records == null ? encoder.end() : encoder.chunk(records);
     }
 
     private void deliver(byte @Nullable [] chunk, Promise<byte @Nullable []> promise) {
@@ -210,7 +208,6 @@ final class OutgoingSnapshot implements SnapshotSource {
       if (!closed) {
         closed = true;
         ranges.end(new CancellationException(RELEASED));
-        pin.close();
       }
     }
   }

@@ -1,15 +1,15 @@
 package io.mooring.snapshot;
 
 import io.mooring.api.storage.EngineException;
-import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry.Pin;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.api.storage.transfer.RecordRange;
-import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A transfer may take hours, but an engine snapshot that stays open for so long would keep the
- * engine from reusing its pages. Each read therefore opens one of its own; the owner holds the pin
- * that {@link RecordRange} demands. Confined to the transfer loop.
+ * engine from reusing its pages. Each read therefore opens one of its own, under the pin that
+ * {@link RecordRange} demands. Confined to the transfer loop.
  */
 final class ReadAhead {
 
@@ -39,16 +39,16 @@ final class ReadAhead {
 
   private final Loop work;
   private final Executor readers;
-  private final MvccEngine engine;
+  private final Pin pin;
 
-  /** A range is read no further while so many of its bytes wait. */
-  private final long maxWaitingBytes =
-      Limits.smaller(Limits.READ_AHEAD_BYTES, Limits.READ_AHEAD_BYTES_HEAP_PART)
-          / SnapshotService.PARALLEL_RANGES;
+  /** A range is read no further while this many of its bytes wait. */
+  private final long maxWaitingBytes;
 
   private final ArrayDeque<RecordRange> notBegun;
   private final ArrayDeque<Reading> begun = new ArrayDeque<>();
   private @Nullable Promise<@Nullable RecordBuffer> wanted;
+
+  private int readsInFlight;
 
   /** Why nothing is delivered any more. */
   private @Nullable Throwable ended;
@@ -57,12 +57,14 @@ final class ReadAhead {
    * Divides a state; reading begins with the first call of {@link #next}.
    *
    * @param readers runs tasks that wait for the disk
-   * @param state belongs to this object from now on
+   * @param pin holds the compact revision of the state; both belong to this object from now on
+   * @param maxBytes heap for the records that wait; each range may exceed its part by one chunk
    */
-  ReadAhead(Loop work, Executor readers, MvccEngine engine, Snapshot state) {
+  ReadAhead(Loop work, Executor readers, Snapshot state, Pin pin, long maxBytes) {
     this.work = work;
     this.readers = readers;
-    this.engine = engine;
+    this.pin = pin;
+    this.maxWaitingBytes = maxBytes / SnapshotService.PARALLEL_RANGES;
     this.notBegun = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
     begun.add(new Reading(notBegun.remove(), state));
   }
@@ -91,8 +93,16 @@ final class ReadAhead {
     begun.forEach(Reading::release);
     begun.clear();
     notBegun.clear();
+    unpinIfIdle();
     if (wanted != null) {
       wanted.tryFail(reason);
+    }
+  }
+
+  /** A read that is queued must still find its revisions. */
+  private void unpinIfIdle() {
+    if (ended != null && readsInFlight == 0) {
+      pin.close();
     }
   }
 
@@ -144,6 +154,7 @@ final class ReadAhead {
     void readOn() {
       if (!inFlight && !complete && waitingBytes < maxWaitingBytes) {
         inFlight = true;
+        readsInFlight++;
         readers.execute(this::read);
       }
     }
@@ -154,7 +165,10 @@ final class ReadAhead {
       try {
         boolean last = readInto(records);
         work.execute(() -> finished(records, last));
-      } catch (EngineException e) {
+      } catch (RuntimeException e) {
+        if (!(e instanceof EngineException) && !pin.broken()) {
+          throw e;
+        }
         work.execute(() -> failed(e));
       }
     }
@@ -163,28 +177,35 @@ final class ReadAhead {
       if (own != null) {
         return range.read(own, records);
       }
-      try (Snapshot snapshot = engine.snapshot()) {
+      try (Snapshot snapshot = pin.engine().snapshot()) {
         return range.read(snapshot, records);
       }
     }
 
     private void finished(RecordBuffer records, boolean last) {
-      inFlight = false;
       complete = last;
-      if (complete || ended != null) {
-        release();
-      }
-      if (ended == null) {
+      readEnded();
+      if (pin.broken()) { // a compaction may have removed what these records should contain
+        end(new CancellationException("the pin of the snapshot has expired"));
+      } else if (ended == null) {
         waiting.add(records);
         waitingBytes += records.heapBytes();
         advance();
       }
     }
 
-    private void failed(EngineException cause) {
-      inFlight = false;
-      release();
+    private void failed(RuntimeException cause) {
+      readEnded();
       end(cause);
+    }
+
+    private void readEnded() {
+      inFlight = false;
+      readsInFlight--;
+      if (complete || ended != null) {
+        release();
+      }
+      unpinIfIdle();
     }
 
     void release() {

@@ -32,7 +32,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
@@ -58,6 +59,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
 
   final ThreadLoop applyLoop = new ThreadLoop("apply", this::fault);
   final ThreadLoop work = new ThreadLoop("transfer", this::fault);
+  private final ExecutorService readers = Executors.newCachedThreadPool();
   final EngineGenerations directories;
   final ApplyDriver apply;
   final SnapshotService snapshots;
@@ -79,9 +81,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
     MvccEngine engine = open(directories.live(), listener, 0);
     apply = new ApplyDriver(applyLoop, engine, pins, view -> {}, this::fault);
     apply.start();
-    snapshots =
-        new SnapshotService(
-            work, ForkJoinPool.commonPool(), apply, directories, this::open, listener, this);
+    snapshots = new SnapshotService(work, readers, apply, directories, this::open, listener, this);
     peer.network.receiveSnapshots(snapshots.sink());
   }
 
@@ -194,6 +194,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
     await(apply.stop(work));
     await(snapshots.stop(applyLoop));
     work.close();
+    readers.shutdown();
     applyLoop.close();
   }
 }

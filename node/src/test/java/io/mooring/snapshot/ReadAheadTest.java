@@ -3,11 +3,14 @@ package io.mooring.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.PinRegistry.Pin;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.ChunkEncoder;
 import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.apply.ApplyFixture;
+import io.mooring.base.Check;
+import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -26,6 +29,10 @@ class ReadAheadTest {
 
   private static final int VALUE_BYTES = 10_000;
 
+  /** Three chunks for each range, which has about nine. */
+  private static final long MAX_BYTES =
+      3L * SnapshotService.PARALLEL_RANGES * ReadAhead.CHUNK_BYTES;
+
   @TempDir private Path directory;
   private final List<Runnable> tasks = new ArrayList<>();
   private ApplyFixture member;
@@ -40,9 +47,9 @@ class ReadAheadTest {
       member.add(Commands.put("key" + i, new byte[VALUE_BYTES], 0));
     }
     member.run();
-    ranges =
-        new ReadAhead(
-            member.scheduler.loop("transfer"), tasks::add, member.engine, member.engine.snapshot());
+    Pin pin = Check.present(member.pins.tryPin(member.engine, 1, "transfer", 0), "no pin");
+    Loop work = member.scheduler.loop("transfer");
+    ranges = new ReadAhead(work, tasks::add, member.engine.snapshot(), pin, MAX_BYTES);
   }
 
   @AfterEach
@@ -87,27 +94,40 @@ class ReadAheadTest {
   @Test
   void readingStopsWhileNothingIsTaken() {
     assertThat(ranges.next().failed()).isFalse();
+    run(0);
+    assertThat(ranges.next().failed()).isFalse();
     int chunks = 0;
     for (; !tasks.isEmpty(); chunks++) {
       run(0);
     }
-    long chunksOfARange = ReadAhead.RANGE_BYTES / ReadAhead.CHUNK_BYTES + 2;
-    assertThat(chunks).isLessThan((int) (SnapshotService.PARALLEL_RANGES * chunksOfARange));
+    assertThat(chunks)
+        .as("with the one that was taken")
+        .isEqualTo(1 + 3 * SnapshotService.PARALLEL_RANGES);
     assertThat(member.engine.stats().openSnapshots()).isZero();
   }
 
   @Test
-  void aSnapshotIsNotClosedUnderAReader() {
+  void snapshotAndPinAreNotClosedUnderAReader() {
     Future<@Nullable RecordBuffer> next = ranges.next();
     ranges.end(new CancellationException());
     member.scheduler.runReady();
     assertThat(next.failed()).isTrue();
     assertThat(member.engine.stats().openSnapshots()).isEqualTo(1);
     for (int i = 0; i < SnapshotService.PARALLEL_RANGES; i++) {
+      assertThat(member.pins.count()).isEqualTo(1);
       run(0);
     }
     assertThat(tasks).isEmpty();
+    assertThat(member.pins.count()).isZero();
     assertThat(member.engine.stats().openSnapshots()).isZero();
+  }
+
+  @Test
+  void nothingIsDeliveredOnceThePinHasExpired() {
+    Future<@Nullable RecordBuffer> next = ranges.next();
+    member.pins.expire(1);
+    run(0);
+    assertThat(next.cause()).hasMessageContaining("pin");
   }
 
   @Test
