@@ -40,6 +40,9 @@ final class ExpiryGuard {
   /** How long the effects of a disturbance may last. */
   private static final long SETTLE_NS = TimeUnit.MINUTES.toNanos(5);
 
+  /** How long after its deadline a lease may wait for the look-ups of {@link PrefixGuard}. */
+  private static final long LOOKUP_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
+
   /** Between two decisions. In the meantime all leases that are due expire, or none of them. */
   private static final long DECISION_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -169,7 +172,7 @@ final class ExpiryGuard {
     decideIfDue(nowNs);
     PrefixGuard guard = prefixes;
     boolean allowed =
-        guard == null || (!awaitsKeys(guard, slot) && guard.allowsExpiry(slot, nowNs));
+        guard == null || (!awaitsKeys(guard, slot, nowNs) && guard.allowsExpiry(slot, nowNs));
     if (!allowed || !all.allowsExpiry(nowNs)) {
       return false;
     }
@@ -185,7 +188,7 @@ final class ExpiryGuard {
     decideIfDue(nowNs);
     PrefixGuard guard = prefixesOf(slot);
     return all.isHolding()
-        || (guard != null && (awaitsKeys(guard, slot) || guard.holds(slot, nowNs)));
+        || (guard != null && (awaitsKeys(guard, slot, nowNs) || guard.holds(slot, nowNs)));
   }
 
   /** Takes note that a lease which is held is about to be renewed. */
@@ -213,8 +216,10 @@ final class ExpiryGuard {
   }
 
   /** A lease that runs out alone need not wait for its keys: no prefix would hold it. */
-  private boolean awaitsKeys(PrefixGuard guard, int slot) {
-    return runningOut > 1 && guard.isUnknown(slot);
+  private boolean awaitsKeys(PrefixGuard guard, int slot, long nowNs) {
+    return runningOut > 1
+        && nowNs - queue.deadlineNs(slot) < LOOKUP_WAIT_NS
+        && guard.isUndecided(slot, nowNs);
   }
 
   private int limit() {

@@ -96,7 +96,10 @@ final class ExpiryHold {
     return !holding || nowNs - nextExpiryNs >= 0;
   }
 
-  /** Charges an expiry to the rate: so many of the group may expire in a minute, at least 1. */
+  /**
+   * Charges an expiry to the rate: {@code perMinute} of the group may expire in a minute, at least
+   * 1.
+   */
   void expired(long nowNs, long count, long perMinute) {
     if (holding) {
       long fromNs = nowNs - nextExpiryNs > BURST_NS ? nowNs : nextExpiryNs;

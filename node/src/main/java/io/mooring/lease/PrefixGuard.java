@@ -13,7 +13,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The part of {@link ExpiryGuard} that keeps single services from emptying themselves. A service of
@@ -29,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefixGuard {
 
+  private static final Logger LOG = LoggerFactory.getLogger(PrefixGuard.class);
+
+  /** A look-up that takes longer leaves the counts of the groups incomplete. */
+  private static final long BEHIND_NS = TimeUnit.SECONDS.toNanos(1);
+
   /** Leases of one look-up. */
   private static final int LOOKUP_LEASES = 1_000;
 
@@ -43,6 +51,9 @@ final class PrefixGuard {
 
   private boolean lookingUp;
 
+  /** The first lease of the last look-up, while that has not succeeded. */
+  private @Nullable RunningOut unanswered;
+
   /** The groups that have a lease which runs out. */
   private final Map<Group, Tally> groups = new HashMap<>();
 
@@ -51,13 +62,15 @@ final class PrefixGuard {
   private static final class RunningOut {
     final int slot;
     final long id;
+    final long sinceNs;
 
     /** Null until the keys have been looked up. */
     @Nullable List<Share> shares;
 
-    RunningOut(int slot, long id) {
+    RunningOut(int slot, long id, long sinceNs) {
       this.slot = slot;
       this.id = id;
+      this.sinceNs = sinceNs;
     }
   }
 
@@ -101,7 +114,7 @@ final class PrefixGuard {
     if (slot >= leases.size()) {
       leases.size(Math.max(slot + 1, 2 * leases.size()));
     }
-    leases.set(slot, new RunningOut(slot, leaseId));
+    leases.set(slot, new RunningOut(slot, leaseId, loop.nowNs()));
     unknown.enqueue(slot);
   }
 
@@ -131,13 +144,14 @@ final class PrefixGuard {
         batch.add(lease);
       }
     }
+    unanswered = batch.isEmpty() ? null : batch.iterator().next();
     if (!batch.isEmpty()) {
       lookingUp = true;
       lookUps
           .of(batch.stream().mapToLong(lease -> lease.id).toArray())
           .onComplete(done -> lookingUp = false)
           .onSuccess(shares -> found(batch, shares.iterator()))
-          .onFailure(cause -> retry(batch));
+          .onFailure(cause -> retry(batch, cause));
     }
   }
 
@@ -159,9 +173,13 @@ final class PrefixGuard {
     tally.keysRunningOut += share.keys();
   }
 
-  /** Leaves the leases to the next tick. A fault of the engine ends the member by itself. */
-  private void retry(Set<RunningOut> batch) {
-    batch.stream().filter(this::stillRunsOut).forEach(lease -> unknown.enqueue(lease.slot));
+  /** Leaves the leases to the next tick. */
+  private void retry(Set<RunningOut> batch, Throwable cause) {
+    LOG.warn("cannot look up the keys of leases that run out: {}", cause.toString());
+    List<RunningOut> again = batch.stream().filter(this::stillRunsOut).toList();
+    for (int i = again.size() - 1; i >= 0; i--) {
+      unknown.enqueueFirst(again.get(i).slot);
+    }
   }
 
   private boolean stillRunsOut(RunningOut lease) {
@@ -175,10 +193,11 @@ final class PrefixGuard {
     return !holding.isEmpty();
   }
 
-  /** Returns whether the keys of a lease are still being looked up. */
-  boolean isUnknown(int slot) {
+  /** Returns whether a look-up that has not finished may still hold a lease. */
+  boolean isUndecided(int slot, long nowNs) {
     RunningOut lease = leases.get(slot);
-    return lease != null && lease.shares == null;
+    boolean behind = unanswered != null && nowNs - unanswered.sinceNs > BEHIND_NS;
+    return lease != null && (lease.shares == null || (behind && !lease.shares.isEmpty()));
   }
 
   /** Decides about the groups of a lease, and returns whether any of them is held. */

@@ -78,7 +78,10 @@ public final class PrefixShareReader implements PrefixShares {
     return snapshot.count(from, end(from), Long.MAX_VALUE);
   }
 
-  /** Returns the end of a prefix. That ends with a slash or with UTF-8 text, so never with 0xff. */
+  /**
+   * Returns the first key above a prefix. A prefix ends with a slash or with UTF-8 text, so never
+   * with 0xff.
+   */
   private static byte[] end(byte[] prefix) {
     byte[] end = prefix.clone();
     end[end.length - 1]++;

@@ -167,16 +167,36 @@ class PrefixGuardTest {
   }
 
   @Test
-  void leasesWaitForTheirLookUpUnlessOneRunsOutAlone() {
+  void leasesWaitForTheirLookUpForALimitedTimeUnlessOneRunsOutAlone() {
     start("/services/*=50");
     readersFull = true;
     run(id -> id == 1, TTL_SECONDS + 1);
     assertThat(world.expired).containsExactly(1L);
-    run(id -> id <= 3, 100);
+    renewNow(2, 3);
+    run(id -> id <= 3, TTL_SECONDS + 8);
     assertThat(world.expired).containsExactly(1L);
-    readersFull = false;
-    run(id -> id <= 3, 1);
+    run(id -> id <= 3, 3);
     assertThat(world.expired).containsExactlyInAnyOrder(1L, 2L, 3L);
+  }
+
+  @Test
+  void aServiceLosesNoInstanceWhileMostOfItsLeasesWaitForTheirLookUp() {
+    start("/services/*=50");
+    renewNow(1);
+    run(id -> id == 1, 5);
+    renewNow(LongStream.rangeClosed(2, INSTANCES).toArray());
+    run(id -> id <= INSTANCES, 42); // the first lease runs out, and is looked up
+    readersFull = true;
+    run(id -> id <= INSTANCES, 18);
+    readersFull = false;
+    run(id -> id <= INSTANCES, 100);
+    assertThat(world.expired).isEmpty();
+  }
+
+  private void renewNow(long... ids) {
+    Future<long[]> renewed = leases().renew(world.client, ids);
+    world.sim.advance(SECOND / 10);
+    assertThat(renewed.result()).containsOnly(TTL_SECONDS);
   }
 
   @Test

@@ -395,7 +395,8 @@ public record NodeConfig(
         GuardedPrefix prefix = GuardedPrefix.parse(text);
         if (prefix == null) {
           throw setting.refuse(
-              "each entry must be PREFIX=PERCENT or PREFIX*=PERCENT with 1 to 99 per cent, such as /services/*=50");
+              "each entry must be PREFIX=PERCENT or PREFIX*=PERCENT with 1 to 99 per cent,"
+                  + " such as /services/*=50");
         }
         prefixes.add(prefix);
       }

@@ -76,7 +76,7 @@ class ExpiryGuardIT {
       try (RawClient client = new RawClient(cluster.clientPorts().get((leader + 1) % 3))) {
         LongStream.rangeClosed(1, 10).forEach(id -> register(client, "/services/pay/", id));
         register(client, "/services/search/", 11);
-        cluster.process(leader).awaitOutput("10 of 10 keys under /services/pay/ are not renewed");
+        cluster.process(leader).awaitOutput(" of 10 keys under /services/pay/ are not renewed");
         Awaitility.await().until(() -> !leases(client).contains(11L));
         assertThat(leases(client)).hasSize(10);
         Awaitility.await()
