@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  *                           ^ first chunk of the next stream
  * </pre>
  *
- * <p>Older members acknowledge nothing. Until the first acknowledgement, a full window therefore
- * drops its oldest chunks instead of stopping the sender. Confined to the peer loop.
+ * <p>Confined to the peer loop.
  */
 public final class ChunkWindow {
 
@@ -40,9 +39,6 @@ public final class ChunkWindow {
     if (chunk != null) {
       sent.add(chunk);
     }
-    while (!resumable && isFull() && !sent.isEmpty()) {
-      dropOldest();
-    }
     return chunk;
   }
 
@@ -50,7 +46,8 @@ public final class ChunkWindow {
   public void acknowledge(long loadedChunks) {
     resumable = true;
     while (firstChunk < loadedChunks && !sent.isEmpty()) {
-      dropOldest();
+      bytes -= sent.remove().length;
+      firstChunk++;
     }
   }
 
@@ -74,10 +71,5 @@ public final class ChunkWindow {
   /** Whether the sender must wait for an acknowledgement before it reads another chunk. */
   boolean isFull() {
     return bytes >= MAX_BYTES || sent.size() + unsent.size() >= MAX_CHUNKS;
-  }
-
-  private void dropOldest() {
-    bytes -= sent.remove().length;
-    firstChunk++;
   }
 }

@@ -15,6 +15,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -23,23 +24,27 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * One end of a connection for Raft messages. The connection begins as a request of HTTP/1.1 to a
- * peer URL, which is upgraded. From then on it carries frames in both directions:
+ * One end of a connection for Raft messages. The connection begins as an HTTP/1.1 request to a peer
+ * URL, which is upgraded. From then on it carries frames in both directions:
  *
  * <pre>
  *   | length 4, big-endian | a PeerFrame of peer.proto |
  * </pre>
  *
  * <p>The upgrade frees the connection from the event loop of its listener, so it can move to that
- * of Raft. A write crosses between network and Raft several times, and if each crossing had to wake
- * another thread, a single client would lose a quarter of its rate. Everything else at a peer URL
- * stays away from Raft's thread: handshakes, snapshots, and the renewals of followers.
+ * of Raft. A write crosses between network and Raft several times, and no crossing has to wake
+ * another thread. Everything else at a peer URL stays away from Raft's thread: handshakes,
+ * snapshots, and the renewals of followers.
  *
  * <p>Confined to the raft loop once it is open.
  */
 final class FrameChannel {
+
+  private static final Logger LOG = LoggerFactory.getLogger(FrameChannel.class);
 
   /** Path of the request. */
   static final String PATH = "/mooring/raft";
@@ -74,6 +79,7 @@ final class FrameChannel {
   /** Null before {@link #open}, and once nothing is reported any more. */
   private @Nullable Listener listener;
 
+  private boolean opened;
   private boolean unreadable;
   private boolean bytesArrived;
 
@@ -88,7 +94,7 @@ final class FrameChannel {
    * Closing its server or client still closes it.
    *
    * @param loop the raft loop, on which the future completes
-   * @return a channel that reads nothing before {@link #open}
+   * @return a channel that reports nothing before {@link #open}
    */
   static Future<FrameChannel> takeOver(Channel channel, VertxLoop loop, int maxFrameBytes) {
     channel.config().setAutoRead(false).setWriteBufferWaterMark(WRITE_QUEUE_BYTES);
@@ -133,8 +139,13 @@ final class FrameChannel {
   /** Begins to read. */
   void open(Listener newListener) {
     listener = newListener;
-    channel.config().setAutoRead(true);
-    if (!channel.isActive()) {
+    opened = true;
+    if (channel.isActive()) {
+      channel.config().setAutoRead(true);
+      ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class);
+      // The decoder may have bytes already, although it has not asked for any.
+      (tls == null ? channel.pipeline() : tls).fireChannelRead(Unpooled.EMPTY_BUFFER);
+    } else {
       broken(new PeerUnavailableException(CLOSED));
     }
   }
@@ -203,6 +214,9 @@ final class FrameChannel {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> unused) {
+      if (!opened) {
+        return;
+      }
       bytesArrived = true;
       Listener current = listener;
       if (current == null || unreadable) {
@@ -247,7 +261,12 @@ final class FrameChannel {
     }
 
     @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    public void exceptionCaught(ChannelHandlerContext context, Throwable thrown) {
+      Throwable wrapped = thrown instanceof DecoderException ? thrown.getCause() : null;
+      Throwable cause = wrapped == null ? thrown : wrapped;
+      if (!(cause instanceof IOException)) {
+        LOG.error("handling the connection with {} failed", channel.remoteAddress(), cause);
+      }
       broken(cause);
     }
   }

@@ -81,6 +81,7 @@ final class PeerClient {
     RequestOptions upgrade =
         new RequestOptions()
             .setServer(address(url))
+            .setConnectTimeout(TimeUnit.NANOSECONDS.toMillis(connectTimeoutNs)) // also in the pool
             .setURI(FrameChannel.PATH)
             .putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
             .putHeader(HttpHeaders.UPGRADE, FrameChannel.PROTOCOL);
@@ -105,7 +106,7 @@ final class PeerClient {
                 return Future.succeededFuture(
                     Check.present(NettyChannel.of(connection), "no channel"));
               }
-              String text = url + " is no peer URL of Mooring: status " + response.statusCode();
+              String text = url + " is not a Mooring peer URL: status " + response.statusCode();
               warnings.warn(text);
               return Future.failedFuture(new PeerUnavailableException(text));
             })

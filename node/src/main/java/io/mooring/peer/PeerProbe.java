@@ -25,7 +25,7 @@ public final class PeerProbe {
   /**
    * Sends a request to every URL at the same time. Any thread.
    *
-   * @param loop the peer loop
+   * @param loop any event loop
    * @param tls for URLs with https
    * @param timeoutNs time that each URL has to answer
    * @return the descriptions that arrived in time, unchecked and perhaps none; never fails

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives the Raft messages of one other member. The first frame must be a greeting that {@link
- * PeerSessions} accepts. Messages for another member, or from another one than has greeted, are
- * dropped before Raft sees them (R17). Confined to the raft loop.
+ * PeerSessions} accepts. Messages for another member, or from a member other than the one that
+ * greeted, are dropped before Raft sees them (R17). Confined to the raft loop.
  */
 final class PeerReceiver implements FrameChannel.Listener {
 

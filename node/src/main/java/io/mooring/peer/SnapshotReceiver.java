@@ -39,7 +39,6 @@ final class SnapshotReceiver {
   private long memberId;
 
   private long startedNs;
-  private boolean acknowledges;
   private long loadedChunks;
   private boolean complete;
   private boolean ended;
@@ -111,7 +110,6 @@ final class SnapshotReceiver {
       refuse(Refusal.MALFORMED, "the header describes no snapshot for this member");
       return;
     }
-    acknowledges = header.getTransferId() != 0;
     loadedChunks = header.getFirstChunk();
     arriving =
         sink.begin(
@@ -157,7 +155,7 @@ final class SnapshotReceiver {
     }
     complete = last;
     loadedChunks++;
-    if (acknowledges && !last) {
+    if (!last) {
       TransferAnswer acknowledgement =
           TransferAnswer.newBuilder().setLoadedChunks(loadedChunks).build();
       PeerGrpc.respond(() -> request.response().write(acknowledgement));

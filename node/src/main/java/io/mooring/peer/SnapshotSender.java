@@ -160,7 +160,7 @@ final class SnapshotSender {
     private final Request request;
     private final String name;
     private final PeerMeter.SnapshotMeter meter;
-    private final long id = network.random().nextLong() | 1;
+    private final long id = network.random().nextLong();
     private final ChunkWindow window = new ChunkWindow();
 
     /** Expires when the receiver takes no more of the snapshot, or cannot be reached again. */

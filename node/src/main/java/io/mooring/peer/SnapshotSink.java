@@ -13,7 +13,7 @@ public interface SnapshotSink {
    *
    * @param snapshot the message that Raft gets when the snapshot is complete
    * @param leastBytes lower bound of the snapshot's size; 0 when the sender does not know it
-   * @param transferId equal for all streams of one snapshot; 0 when the sender cannot resume
+   * @param transferId equal for all streams of one snapshot
    * @param firstChunk number of the stream's first chunk, from 0
    */
   record Header(

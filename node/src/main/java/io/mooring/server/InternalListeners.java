@@ -24,7 +24,10 @@ final class InternalListeners {
 
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
-  /** With the 64 KiB of HTTP/2, a round trip of 10 ms would limit a snapshot to 6 MB a second. */
+  /**
+   * With the default window of 64 KiB, a round trip of 10 ms would limit a snapshot to 6 MB a
+   * second.
+   */
   private static final int WINDOW_BYTES = 4 << 20;
 
   /** Closes connections without traffic; members ping each other far more often. */

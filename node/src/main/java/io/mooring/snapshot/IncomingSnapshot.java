@@ -149,9 +149,7 @@ final class IncomingSnapshot implements SnapshotSink {
 
     @Override
     public void suspend() {
-      if (load.header.transferId() == 0) {
-        abandon();
-      } else if (isReceiving()) {
+      if (isReceiving()) {
         state = State.SUSPENDED;
         caller.timer(SUSPENDED_NS, this::discard);
       }
@@ -195,9 +193,7 @@ final class IncomingSnapshot implements SnapshotSink {
     }
 
     boolean isResumedBy(Header next) {
-      return next.transferId() != 0
-          && next.transferId() == header.transferId()
-          && next.snapshot().equals(header.snapshot());
+      return next.transferId() == header.transferId() && next.snapshot().equals(header.snapshot());
     }
 
     /** Loads a chunk, unless an earlier stream has brought it. Returns whether it is the last. */

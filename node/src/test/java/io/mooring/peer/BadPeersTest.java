@@ -274,7 +274,7 @@ class BadPeersTest {
       await()
           .until(
               log::take,
-              lines -> lines.contains("WARN " + url + " is no peer URL of Mooring: status 404"));
+              lines -> lines.contains("WARN " + url + " is not a Mooring peer URL: status 404"));
     }
   }
 }

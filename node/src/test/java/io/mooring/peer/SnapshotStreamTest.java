@@ -141,21 +141,19 @@ class SnapshotStreamTest {
     assertThat(meter(one, 2).snapshotsSent().inFlight()).isZero();
   }
 
-  /** Older members acknowledge nothing. */
   @Test
-  void theWindowStopsASenderOnlyIfItsReceiverAcknowledges() {
+  void aFullWindowWaitsForAnAcknowledgement() {
     ChunkWindow window = new ChunkWindow();
     byte[] chunk = new byte[(int) ChunkWindow.MAX_BYTES / 2];
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < 2; i++) {
+      assertThat(window.isFull()).isFalse();
       window.add(chunk);
       assertThat(window.poll()).isSameAs(chunk);
-      assertThat(window.isFull()).isFalse();
     }
-    window.acknowledge(9);
-    window.add(chunk);
-    assertThat(window.poll()).isSameAs(chunk);
     assertThat(window.isFull()).isTrue();
-    assertThat(window.rewind()).isEqualTo(9);
+    window.acknowledge(1);
+    assertThat(window.isFull()).isFalse();
+    assertThat(window.rewind()).isEqualTo(1);
   }
 
   private static PeerMeter meter(Peer one, long of) {

@@ -137,13 +137,6 @@ class IncomingSnapshotTest implements EngineDirectories {
     assertThat(begin(ID, 3)).isNull();
   }
 
-  @Test
-  void theBrokenSnapshotOfAnOlderMemberIsDeletedAtOnce() {
-    send(0, 0, 3).suspend();
-    sender.scheduler.runReady();
-    assertThat(removed).hasSize(1);
-  }
-
   @Override
   public long freeBytes() {
     return Long.MAX_VALUE;
