@@ -69,7 +69,7 @@ public final class PeerNetwork {
 
   private final PeerMeter strangers = new PeerMeter();
 
-  /** Changed on the raft loop only; read by any thread. */
+  /** Both loops add the members that have greeted them. */
   private final Map<Long, List<URI>> guests = new ConcurrentHashMap<>();
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
@@ -262,16 +262,6 @@ public final class PeerNetwork {
     new PeerReceiver(this, sessions, channel).start();
   }
 
-  /** Links to a member that has greeted this one correctly, whether or not the table lists it. */
-  void greeted(PeerGreeting greeting) {
-    long memberId = greeting.getFrom();
-    List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());
-    boolean accepted = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
-    if (!urls.isEmpty() && accepted && !urls.equals(guests.put(memberId, urls))) {
-      updateLinks();
-    }
-  }
-
   /** Returns whether Raft messages of a member can arrive now. */
   boolean receivesFrom(long memberId) {
     return sessions.receivesFrom(memberId);
@@ -305,6 +295,16 @@ public final class PeerNetwork {
 
   Random random() {
     return random;
+  }
+
+  /** Links to a member that has greeted this one correctly, whether or not the table lists it. */
+  void greeted(PeerGreeting greeting) {
+    long memberId = greeting.getFrom();
+    List<URI> urls = PeerAddresses.reachable(greeting.getPeerUrlsList());
+    boolean accepted = guests.containsKey(memberId) || guests.size() < MAX_GUESTS;
+    if (!urls.isEmpty() && accepted && !urls.equals(guests.put(memberId, urls))) {
+      loop.execute(this::updateLinks);
+    }
   }
 
   /** See {@link PeerIdentity#check}. */

@@ -103,7 +103,7 @@ final class SnapshotReceiver {
       refuse(welcome.getRefusal(), welcome.getText());
       return;
     }
-    network.raftLoop().execute(() -> network.greeted(header.getGreeting()));
+    network.greeted(header.getGreeting());
     memberId = header.getGreeting().getFrom();
     Message message = network.decode(header.getSnapshot(), memberId);
     if (!(message instanceof Message.InstallSnapshot snapshot) || !message.isWellFormed()) {
