@@ -41,6 +41,9 @@ final class OutgoingSnapshot implements SnapshotSource {
   /** Unused time that later chunks may make up for; timers are coarser than one chunk. */
   private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** A shorter chunk counts as this much, since it may have passed thousands of keys. */
+  private static final int MIN_CHARGED_BYTES = 64 << 10;
+
   private static final String OWNER = "transfer to a member";
   private static final String RELEASED = "the snapshot was released";
 
@@ -64,15 +67,12 @@ final class OutgoingSnapshot implements SnapshotSource {
     bytesPerSecond = newBytesPerSecond;
   }
 
-  /**
-   * Charges a chunk to the rate, and returns how long it must wait. A short chunk counts as a whole
-   * one, since it may have passed thousands of keys.
-   */
+  /** Charges a chunk to the rate, and returns how long it must wait. */
   private long delayNs(int chunkBytes) {
     long nowNs = work.nowNs();
     long waitNs = Math.max(-BURST_NS, nextChunkNs - nowNs);
     long costNs =
-        TimeUnit.SECONDS.toNanos(Math.max(ReadAhead.CHUNK_BYTES, chunkBytes)) / bytesPerSecond;
+        TimeUnit.SECONDS.toNanos(Math.max(MIN_CHARGED_BYTES, chunkBytes)) / bytesPerSecond;
     nextChunkNs = nowNs + waitNs + costNs;
     return waitNs;
   }

@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 final class ReadAhead {
 
   /** Size of a chunk; a longer record makes a longer chunk. */
-  static final int CHUNK_BYTES = 64 << 10;
+  static final int CHUNK_BYTES = 256 << 10;
 
   /** Size at which a range should end. A store of 100 GB has ranges of some megabytes. */
-  static final long RANGE_BYTES = 512 << 10;
+  static final long RANGE_BYTES = 1 << 20;
 
   private final Loop work;
   private final Executor readers;

@@ -37,7 +37,7 @@ class OutgoingSnapshotTest {
     member.driver.start();
     member.add(Commands.found(1));
     for (int i = 0; i < 30; i++) {
-      member.add(Commands.put("key" + i, new byte[ReadAhead.CHUNK_BYTES / 2], 0));
+      member.add(Commands.put("key" + i, new byte[ReadAhead.CHUNK_BYTES], 0));
     }
     member.run();
   }
@@ -93,21 +93,23 @@ class OutgoingSnapshotTest {
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     pass(1); // idle time is not saved up
-    readAll(result(source.open(caller)), first);
-    readAll(result(source.open(caller)), second);
+    Opened one = result(source.open(caller));
+    Opened other = result(source.open(caller));
+    readAll(one, first);
+    readAll(other, second);
     member.scheduler.advance(TimeUnit.SECONDS.toNanos(2));
     assertThat(first.get()).isBetween(9, 12);
     assertThat(second.get()).isBetween(9, 12);
   }
 
-  private static void readAll(Opened snapshot, AtomicInteger chunks) {
+  private static void readAll(Opened snapshot, AtomicInteger wholeChunks) {
     snapshot
         .next()
         .onSuccess(
             chunk -> {
               if (chunk != null) {
-                chunks.incrementAndGet();
-                readAll(snapshot, chunks);
+                wholeChunks.addAndGet(chunk.length >= ReadAhead.CHUNK_BYTES ? 1 : 0);
+                readAll(snapshot, wholeChunks);
               }
             });
   }

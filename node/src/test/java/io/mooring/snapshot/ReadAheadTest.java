@@ -29,7 +29,7 @@ class ReadAheadTest {
 
   private static final int VALUE_BYTES = 10_000;
 
-  /** Three chunks for each range, which has about nine. */
+  /** Three chunks for each range, which has about five. */
   private static final long MAX_BYTES =
       3L * SnapshotService.PARALLEL_RANGES * ReadAhead.CHUNK_BYTES;
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordBuffer {
 
-  private static final int INITIAL_BYTES = 64 << 10;
+  private static final int INITIAL_BYTES = 256 << 10;
 
   private final int maxChunkBytes;
 
