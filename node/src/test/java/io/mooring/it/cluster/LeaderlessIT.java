@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The errors that clients get while there is no leader, or after a leader has failed. They have the
  * same texts as in etcd.
  */
-@Tag("long")
 class LeaderlessIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
