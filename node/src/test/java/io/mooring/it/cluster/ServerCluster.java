@@ -116,19 +116,18 @@ public final class ServerCluster implements AutoCloseable {
 
   /** Returns the id of a member, which must be able to answer. */
   public long memberId(int member) {
-    StatusResponse answer = status(member);
-    if (answer == null) {
-      throw new IllegalStateException("member " + member + " does not answer");
-    }
-    return answer.getHeader().getMemberId();
+    return awaitStatus(member).getHeader().getMemberId();
   }
 
   /** Returns the term of a member, which must be able to answer. */
   public long term(int member) {
-    // A member under load may miss the short time-out of one call.
-    StatusResponse status =
-        Awaitility.await().pollDelay(Duration.ZERO).until(() -> status(member), Objects::nonNull);
-    return Objects.requireNonNull(status).getRaftTerm();
+    return awaitStatus(member).getRaftTerm();
+  }
+
+  /** A member under load may miss the short time-out of one call. */
+  private StatusResponse awaitStatus(int member) {
+    return Objects.requireNonNull(
+        Awaitility.await().pollDelay(Duration.ZERO).until(() -> status(member), Objects::nonNull));
   }
 
   /** Waits until all running members report the same leader, and returns its number. */

@@ -142,7 +142,12 @@ class CatchUpTest {
     world.await("writes", 100 * Settings.SECOND, () -> written >= 8_000);
     away.loadingNs = Settings.SECOND;
     world.start(away);
-    world.await("the snapshot", 100 * Settings.SECOND, () -> away.appliedIndex > 7_000);
+    // Small steps, since the member catches up within milliseconds after its snapshot.
+    long untilNs = world.nowNs() + 100 * Settings.SECOND;
+    while (away.appliedIndex <= 7_000 && world.nowNs() < untilNs) {
+      world.run(Settings.MS / 10);
+    }
+    assertThat(away.appliedIndex).isBetween(7_001L, leader().appliedIndex - 100);
     world.crash(away, false);
     world.run(3 * Settings.SECOND);
     writeAndCatchUp(away, 1);
