@@ -57,19 +57,23 @@ public final class Fuzzer {
    */
   public static void run(TestReporter reporter, String decoder, Round round, Check check) {
     long begin = Long.getLong("fuzz.seed", System.nanoTime());
+    // A repetition must reach the last round of the batch that failed, however slow it is.
+    int minRounds = Long.getLong("fuzz.seed") == null ? MIN_ROUNDS : BATCH;
     long endNs = System.nanoTime() + DURATION_NS;
     long seed = begin;
-    while (seed - begin < MIN_ROUNDS || System.nanoTime() < endNs) {
+    while (seed - begin < minRounds || System.nanoTime() < endNs) {
       long first = seed;
       long checkNs = Math.min(endNs, System.nanoTime() + BATCH_NS);
       try {
         do {
           round.run(new Mutator(seed++));
-        } while (seed - first < MIN_ROUNDS || seed - first < BATCH && System.nanoTime() < checkNs);
+        } while (seed - first < minRounds || seed - first < BATCH && System.nanoTime() < checkNs);
         check.run();
       } catch (Exception | AssertionError | StackOverflowError defect) {
         throw new AssertionError(
-            decoder + ": repeat with -Dfuzz.seed=" + first + ", up to " + (seed - 1), defect);
+            "%s: repeat with -Dfuzz.seed=%d, up to %d: %s"
+                .formatted(decoder, first, seed - 1, defect),
+            defect);
       }
     }
     reporter.publishEntry("fuzzed " + decoder, (seed - begin) + " rounds from seed " + begin);
