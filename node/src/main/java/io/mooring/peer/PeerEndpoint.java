@@ -16,6 +16,8 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.internal.http.HttpServerRequestInternal;
+import io.vertx.core.internal.http.HttpServerRequestWrapper;
 import io.vertx.grpc.common.GrpcHeaderNames;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.server.GrpcServer;
@@ -84,7 +86,29 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
       // vertx-grpc throws if a message has the compressed flag and the call names no encoding.
       request.headers().set(GrpcHeaderNames.GRPC_ENCODING, "identity");
     }
-    server.handle(request);
+    server.handle(new PausableRequest((HttpServerRequestInternal) request));
+  }
+
+  /**
+   * A request that ignores flow control after its end, where that of Vert.x throws. vertx-grpc
+   * queues the end like a message: it pauses the request if that fills its queue, and resumes it
+   * when the queue has drained.
+   */
+  private static final class PausableRequest extends HttpServerRequestWrapper {
+
+    PausableRequest(HttpServerRequestInternal request) {
+      super(request);
+    }
+
+    @Override
+    public HttpServerRequest pause() {
+      return isEnded() ? this : super.pause();
+    }
+
+    @Override
+    public HttpServerRequest resume() {
+      return isEnded() ? this : super.resume();
+    }
   }
 
   private void upgrade(HttpServerRequest request) {

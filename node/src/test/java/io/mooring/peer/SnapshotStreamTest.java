@@ -1,16 +1,23 @@
 package io.mooring.peer;
 
+import static io.mooring.http.Http2Bytes.frame;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.api.testing.Covers;
+import io.mooring.base.CapturedLog;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
+import io.mooring.http.Http2Bytes;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.peer.PeerMeter.SnapshotMeter;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.vertx.core.Future;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -44,6 +51,32 @@ class SnapshotStreamTest {
     await().until(() -> sink.chunks.get() > 0);
     proxy.freeze();
     await().until(() -> sink.abandoned.get() == 1);
+  }
+
+  /** With one of these counts, the end of the stream is what fills the queue of vertx-grpc. */
+  @Test
+  @Covers("X22")
+  void aStreamMayEndBehindAnyNumberOfUnreadFrames() throws IOException {
+    receive(0);
+    try (CapturedLog defects = CapturedLog.defects()) {
+      for (int frames = 1; frames <= 40; frames++) {
+        ByteArrayOutputStream call = new ByteArrayOutputStream();
+        call.writeBytes(Http2Bytes.PREFACE);
+        call.writeBytes(frame(Http2Bytes.SETTINGS, 0, 0));
+        byte[] headers = Http2Bytes.headers("/internalpb.Peers/Transfer");
+        call.writeBytes(frame(Http2Bytes.HEADERS, Http2Bytes.END_HEADERS, 1, headers));
+        for (int i = 0; i < frames; i++) {
+          call.writeBytes(frame(Http2Bytes.DATA, 0, 1, Http2Bytes.message(new byte[0])));
+        }
+        call.writeBytes(frame(Http2Bytes.DATA, Http2Bytes.END_STREAM, 1));
+        try (Socket socket = new Socket("127.0.0.1", two.url().getPort())) {
+          socket.getOutputStream().write(call.toByteArray());
+          socket.shutdownOutput();
+          socket.getInputStream().readAllBytes();
+        }
+        assertThat(defects.take()).as("errors after %d frames", frames).isEmpty();
+      }
+    }
   }
 
   /** The receiver answers pings, so only the lack of progress shows that its disk is stuck. */
