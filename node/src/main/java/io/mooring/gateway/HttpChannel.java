@@ -118,11 +118,16 @@ final class HttpChannel implements TextChannel {
 
   @Override
   public void pause() {
-    request.pause();
+    // A request of HTTP/2 throws if it is paused or resumed after its end.
+    if (!request.isEnded()) {
+      request.pause();
+    }
   }
 
   @Override
   public void resume() {
-    request.resume();
+    if (!request.isEnded()) {
+      request.resume();
+    }
   }
 }

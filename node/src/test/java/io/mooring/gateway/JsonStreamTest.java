@@ -20,6 +20,11 @@ import io.mooring.service.CallContext;
 import io.mooring.service.ReplyStream;
 import io.mooring.service.RequestHandler;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -91,6 +96,9 @@ class JsonStreamTest {
 
       @Override
       public void onHalfClose() {
+        // A service does this when its replies pile up, which may happen at any time.
+        replies.pauseRequests();
+        replies.resumeRequests();
         halfClosed.incrementAndGet();
       }
     };
@@ -144,6 +152,27 @@ class JsonStreamTest {
       assertThat(watchClosed.getCount()).isEqualTo(1);
     }
     assertThat(watchClosed.await(20, TimeUnit.SECONDS)).isTrue();
+  }
+
+  @Test
+  void aServiceMayPauseRequestsThatHaveEndedOnHttp2() throws Exception {
+    Vertx vertx = Vertx.vertx();
+    try {
+      HttpClientOptions http2 =
+          new HttpClientOptions()
+              .setProtocolVersion(HttpVersion.HTTP_2)
+              .setHttp2ClearTextUpgrade(false);
+      HttpClientAgent client = vertx.createHttpClient(http2);
+      client
+          .request(HttpMethod.POST, wire.port(), "127.0.0.1", "/v3/watch")
+          .compose(request -> request.send(create(1)))
+          .await(20, TimeUnit.SECONDS)
+          .exceptionHandler(closed -> {});
+      Awaitility.await().until(() -> halfClosed.get() == 1);
+      client.close().await(20, TimeUnit.SECONDS);
+    } finally {
+      vertx.close().await(20, TimeUnit.SECONDS);
+    }
   }
 
   @Test
