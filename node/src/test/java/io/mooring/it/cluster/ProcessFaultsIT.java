@@ -18,6 +18,7 @@ import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.check.Report;
+import io.mooring.it.MetricsPage;
 import io.mooring.it.RawClient;
 import io.mooring.it.RawClient.Reply;
 import io.mooring.it.Tools;
@@ -295,6 +296,8 @@ class ProcessFaultsIT {
                     LeaseGrantResponse.getDefaultInstance())
                 .value();
         clock.shiftClock(Duration.ofHours(hours));
+        // A member hardly reads the wall clock by itself, but does so for its metrics.
+        MetricsPage.of(cluster.clientPorts().get(member));
         await("the end of a lease", () -> hasEnded(client, lease.getID()));
         assertThat(since(beganNs)).isGreaterThanOrEqualTo(Duration.ofSeconds(lease.getTTL()));
         await("a read of the wall clock", () -> clock.wrongClockReads() > reads);
