@@ -380,8 +380,7 @@ final class SnapshotSender {
             write(to, TransferFrame.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk)));
           } else if (lastChunkRead) {
             endSent = true;
-            // The stream itself stays open until the answer is here. Vert.x throws at the receiver
-            // if a stream ends that is not being read, as while the receiver's disk is busy.
+            // The stream itself stays open until the answer is here.
             write(to, TransferFrame.newBuilder().setEnd(TransferEnd.getDefaultInstance()))
                 .onSuccess(written -> delivered = true);
           } else {
