@@ -330,9 +330,29 @@ final class DataDirectory implements AutoCloseable {
       engines.create();
       FormatFile.syncDirectory(member);
       FormatFile.syncDirectory(root);
+      syncParents(root);
     } else {
       checkPlaceOfLog(walDir);
       Files.deleteIfExists(firstStartFile());
+    }
+  }
+
+  /**
+   * Syncs the ancestors of a directory. This start or a command just before it may have created
+   * them, and a power failure would then remove the directory with all its data. Skips those on
+   * another file system, and those that this user cannot read or write.
+   */
+  private static void syncParents(Path directory) throws IOException {
+    Path real = directory.toRealPath();
+    Object device = Files.getAttribute(real, "unix:dev");
+    for (Path parent = real.getParent(); parent != null; parent = parent.getParent()) {
+      try {
+        if (Files.isWritable(parent) && Files.getAttribute(parent, "unix:dev").equals(device)) {
+          FormatFile.syncDirectory(parent);
+        }
+      } catch (AccessDeniedException unreadable) {
+        LOG.debug("{} is not synced, since this user cannot read it", parent);
+      }
     }
   }
 
@@ -350,6 +370,7 @@ final class DataDirectory implements AutoCloseable {
         throw new StartException("wal-dir: " + walDir + ": must be empty at the first start");
       }
     }
+    syncParents(walDir);
     Files.createSymbolicLink(logEntry(), walDir);
   }
 
