@@ -82,7 +82,7 @@ public final class ServerProcess implements AutoCloseable {
    * Waits for one of the texts. If the server fails to start, closes it, because the caller has no
    * reference to it yet.
    */
-  ServerProcess whenReady(String... texts) {
+  public ServerProcess whenReady(String... texts) {
     try {
       awaitOutput(texts);
       return this;
@@ -189,10 +189,7 @@ public final class ServerProcess implements AutoCloseable {
             });
   }
 
-  /**
-   * Kills the process with SIGKILL. For a single process, this is the closest simulation of a power
-   * cut.
-   */
+  /** Kills the process with SIGKILL. */
   public void kill9() {
     process.destroyForcibly();
     awaitEnd();
