@@ -51,7 +51,7 @@ class DamageIT {
   @Test
   @Covers("F19")
   void aDamagedMajorityRefusesToServe() throws IOException {
-    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3)) {
+    try (ServerCluster cluster = ServerCluster.start(temp, Program.mixed())) {
       int leader = cluster.awaitLeader();
       try (RawClient client = new RawClient(cluster.clientPorts().get(leader))) {
         for (int i = 0; i < COUNT; i++) {

@@ -28,9 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Three members with three engines run out of disk space, or get more writes than they can hold.
- */
+/** Members with three engines run out of space, or get more writes than they can hold. */
 @Tag("faults")
 class ExhaustionIT {
 
@@ -40,6 +38,7 @@ class ExhaustionIT {
   private static final int KEYS = 20;
   private static final int WRITERS = 100;
   private static final int HEAP_MIB = 512;
+  private static final int QUOTA_MIB = 32;
   private static final long CALL_TIMEOUT_MS = 10_000;
 
   @TempDir Path temp;
@@ -71,6 +70,31 @@ class ExhaustionIT {
       }
       assertThat(IntStream.range(0, 3)).allMatch(cluster::isAlive);
       reporter.publishEntry("mebibytes before the alarm", Integer.toString(stored));
+    }
+  }
+
+  @Test
+  @Covers("F14")
+  void allMembersRefusePutsAboveTheQuotaUntilTheyAreCleanedUp(TestReporter reporter) {
+    List<Program> programs = Program.mixed("--quota-backend-bytes=" + (QUOTA_MIB << 20));
+    try (ServerCluster cluster = ServerCluster.start(temp, programs);
+        RawClient leader = client(cluster, cluster.awaitLeader())) {
+      int stored = 0;
+      while (!put(leader, stored).equals(NO_SPACE)) {
+        assertThat(++stored).as("mebibytes").isLessThan(2 * QUOTA_MIB);
+      }
+      reporter.publishEntry("mebibytes before the alarm", Integer.toString(stored));
+      for (int member = 0; member < programs.size(); member++) {
+        try (RawClient client = client(cluster, member)) {
+          assertThat(put(client, stored)).isEqualTo(NO_SPACE);
+        }
+      }
+      cleanUp(leader);
+      for (int member = 0; member < programs.size(); member++) {
+        try (RawClient client = client(cluster, member)) {
+          Awaitility.await().until(() -> put(client, 0).equals(OK));
+        }
+      }
     }
   }
 

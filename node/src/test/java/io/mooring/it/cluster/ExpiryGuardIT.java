@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,7 +34,7 @@ class ExpiryGuardIT {
   @Test
   @Covers({"P17", "P18"})
   void lateInstancesKeepTheirLeasesAndTheDeadOneLosesIt() {
-    List<Program> programs = Stream.of("lmdb", "rocksdb", "memory").map(Program::mooring).toList();
+    List<Program> programs = Program.mixed();
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
       int leaderPort = cluster.clientPorts().get(leader);
@@ -66,10 +65,7 @@ class ExpiryGuardIT {
   @Test
   @Covers({"P17", "P18"})
   void aSmallServiceIsHeldWhileADeadInstanceOfAnotherOneExpires() {
-    List<Program> programs =
-        Stream.of("lmdb", "rocksdb", "memory")
-            .map(engine -> Program.mooring(engine, "--lease-expiry-guard-prefixes=/services/*=50"))
-            .toList();
+    List<Program> programs = Program.mixed("--lease-expiry-guard-prefixes=/services/*=50");
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
       int leaderPort = cluster.clientPorts().get(leader);

@@ -45,12 +45,12 @@ final class HeldSyncs {
     this.library = Tools.compileLibrary(directory, "hold", LIBRARY);
   }
 
-  /** Returns the program for each of some members, whose disks can be held from then on. */
-  List<Program> over(Program program, int members) {
+  /** Returns the programs of some members, whose disks can be held from then on. */
+  List<Program> over(List<Program> members) {
     List<Program> programs = new ArrayList<>();
-    for (int member = 0; member < members; member++) {
-      programs.add(
-          program.withEnvironment("LD_PRELOAD=" + library, "SYNCS_HELD_WHILE=" + file(member)));
+    for (Program program : members) {
+      Path file = file(programs.size());
+      programs.add(program.withEnvironment("LD_PRELOAD=" + library, "SYNCS_HELD_WHILE=" + file));
     }
     return programs;
   }

@@ -42,7 +42,7 @@ class HungDiskIT {
   @Covers({"F17", "P18"})
   void anotherMemberTakesOverAndLeasesSurvive(TestReporter reporter) throws Exception {
     HeldSyncs disks = new HeldSyncs(temp);
-    List<Program> programs = disks.over(Program.mooring("lmdb"), MEMBERS);
+    List<Program> programs = disks.over(Program.mixed());
     try (ServerCluster cluster = ServerCluster.start(temp, programs);
         Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {
       int old = cluster.awaitLeader();

@@ -92,7 +92,8 @@ class MoveIT {
   @Test
   @Covers("F29")
   void aCopyOfAMemberTakesNoPart() throws IOException {
-    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3)) {
+    List<Program> programs = Program.mixed();
+    try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       Etcdctl ctl = new Etcdctl(cluster.clientPorts());
       assertThat(ctl.run("put", "a", "1").lines()).containsExactly("OK");
       int original = (cluster.awaitLeader() + 1) % 3;
@@ -106,7 +107,7 @@ class MoveIT {
       cluster.restart(original);
       int leader = cluster.awaitLeader();
       long term = term(cluster, leader);
-      try (Member copy = cluster.stranger("m" + original, Program.mooring("lmdb"), copied)) {
+      try (Member copy = cluster.stranger("m" + original, programs.get(original), copied)) {
         Awaitility.await()
             .atMost(LIMIT)
             .until(() -> copy.output().contains("is here already, from another process"));

@@ -195,6 +195,25 @@ class ProcessFaultsIT {
     judge();
   }
 
+  @Test
+  @Covers("F20")
+  void aMemberThatHasLostADirectoryDoesNotStart() throws IOException {
+    for (int member = 0; member < MEMBERS; member++) {
+      stopCleanly(member);
+      Path root = cluster.dataDir(member).resolve("member");
+      for (String name : List.of("log", Files.readString(root.resolve("CURRENT")).strip())) {
+        Path away = Files.move(root.resolve(name), temp.resolve("away"));
+        cluster.restart(member);
+        assertThat(cluster.awaitEnd(member)).isNotZero();
+        assertThat(cluster.output(member)).contains("member/" + name + " is missing");
+        Files.move(away, root.resolve(name));
+        count("missing directories", 1);
+      }
+      restart(member);
+    }
+    judge();
+  }
+
   /**
    * Damages a file, and reads everything from its member. Right answers are possible, since an
    * engine's file also has unused parts, and the memory engine keeps an older file.

@@ -4,6 +4,7 @@ import io.mooring.it.ServerProcess;
 import io.mooring.it.Tools;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A server program that accepts etcd's flags.
@@ -25,6 +26,11 @@ public record Program(String name, List<String> command) {
     command.addAll(List.of("--storage-engine", engine));
     command.addAll(List.of(flags));
     return new Program("mooring-" + engine, command);
+  }
+
+  /** Returns Mooring with each of the three engines, for a cluster that mixes them. */
+  static List<Program> mixed(String... flags) {
+    return Stream.of("lmdb", "rocksdb", "memory").map(engine -> mooring(engine, flags)).toList();
   }
 
   /** Returns this program with environment variables, each as {@code NAME=value}. */

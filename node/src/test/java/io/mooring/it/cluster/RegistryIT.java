@@ -1,5 +1,6 @@
 package io.mooring.it.cluster;
 
+import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -75,7 +76,7 @@ class RegistryIT {
     HeldSyncs disks = new HeldSyncs(temp);
     try (Connector connector = new Connector(1, Connector.Credentials.NONE);
         ServerCluster cluster =
-            ServerCluster.start(temp, disks.over(Program.mooring(engine), MEMBERS))) {
+            ServerCluster.start(temp, disks.over(nCopies(MEMBERS, Program.mooring(engine))))) {
       cluster.awaitLeader();
       List<Endpoint> endpoints =
           cluster.clientPorts().stream()

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,17 +43,15 @@ class TransferIT {
 
   private static final String SENDING = "sending the state";
 
+  private static final String NO_HELD_LOG = "--max-held-log-bytes=0";
+
   @TempDir Path temp;
   private long revision;
 
   @Test
   @Covers({"F5", "F11", "F12", "R24"})
   void memberThatMissedTooManyEntriesReceivesASnapshot() {
-    List<Program> programs =
-        Stream.of("lmdb", "rocksdb", "memory")
-            .map(engine -> Program.mooring(engine, "--max-held-log-bytes=0"))
-            .toList();
-    try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
+    try (ServerCluster cluster = ServerCluster.start(temp, Program.mixed(NO_HELD_LOG))) {
       int leader = cluster.awaitLeader();
       int away = (leader + 1) % 3;
       put(cluster, leader, "before", 10);
@@ -83,6 +80,33 @@ class TransferIT {
       cluster.restart(leader);
       assertSame(cluster, next, leader);
       beginWithNothing(cluster, away);
+    }
+  }
+
+  /** The rate makes a transfer last for some seconds. */
+  @Test
+  @Tag("faults")
+  @Covers("F12")
+  void theNextLeaderSendsASnapshotWhenTheFirstSenderIsCutOff() {
+    List<Program> programs = Program.mixed(NO_HELD_LOG, "--snapshot-send-rate-bytes=1048576");
+    try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
+      int leader = cluster.awaitLeader();
+      int away = (leader + 1) % 3;
+      int next = (leader + 2) % 3;
+      cluster.kill9(away);
+      fill(cluster, leader);
+      cluster.restart(away);
+      awaitOutput(cluster, away, MOMENTS.get(0));
+      cluster.net().isolate(leader);
+      assertThat(cluster.output(away)).doesNotContain(MOMENTS.get(2));
+
+      awaitOutput(cluster, next, SENDING);
+      awaitOutput(cluster, away, MOMENTS.get(2));
+      assertSame(cluster, next, away);
+      // The rest of the first snapshot arrives now.
+      cluster.net().heal(true);
+      assertSame(cluster, leader, away);
+      assertThat(count(cluster, away, MOMENTS.get(2))).isOne();
     }
   }
 
