@@ -86,7 +86,9 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
 
   private static boolean isWellFormed(@Nullable String path) {
     try {
-      return path == null || QueryStringDecoder.decodeComponent(path) != null;
+      return path != null
+          && path.startsWith("/")
+          && QueryStringDecoder.decodeComponent(path) != null;
     } catch (IllegalArgumentException badEscape) {
       return false;
     }

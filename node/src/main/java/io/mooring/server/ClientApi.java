@@ -69,7 +69,6 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -173,7 +172,8 @@ final class ClientApi {
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
     HttpRoutes routes = httpOf(loop);
     return request -> {
-      if (Set.of(VersionPage.PATH, HttpRoutes.DEBUG_VARS).contains(request.path())) {
+      String path = request.path(); // null for a CONNECT of HTTP/2
+      if (VersionPage.PATH.equals(path) || HttpRoutes.DEBUG_VARS.equals(path)) {
         InternalListeners.notFound(request);
       } else {
         routes.handle(request);

@@ -111,7 +111,7 @@ final class ClusterNetwork implements RaftVerticle.Network, PeerEvents, Snapshot
   private void handle(HttpServerRequest request) {
     if (PeerEndpoint.serves(request)) {
       network.endpoint().handle(request);
-    } else if (request.path().equals(VersionPage.PATH)) {
+    } else if (VersionPage.PATH.equals(request.path())) {
       version.handle(request);
     } else {
       InternalListeners.notFound(request);

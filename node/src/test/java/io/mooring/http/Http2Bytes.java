@@ -53,8 +53,15 @@ public final class Http2Bytes {
     field(block, ":authority", "localhost");
     field(block, "content-type", "application/grpc");
     field(block, "te", "trailers");
-    for (int i = 0; i < more.length; i += 2) {
-      field(block, more[i], more[i + 1]);
+    block.writeBytes(fields(more));
+    return block.toByteArray();
+  }
+
+  /** Returns encoded headers, from their names and values in turn. */
+  public static byte[] fields(String... namesAndValues) {
+    ByteArrayOutputStream block = new ByteArrayOutputStream();
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      field(block, namesAndValues[i], namesAndValues[i + 1]);
     }
     return block.toByteArray();
   }

@@ -185,6 +185,7 @@ class HttpRoutesTest {
   @Test
   void aMalformedPathIsRefused() {
     assertThat(send("GET", "/%rootless")).startsWith("HTTP/1.1 400");
+    assertThat(send("GET", "?health")).startsWith("HTTP/1.1 400");
     assertThat(send("GET", "/health%2")).startsWith("HTTP/1.1 400");
   }
 
