@@ -3,6 +3,7 @@ package io.mooring.api.storage.ordered;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Iterator;
 
 /**
  * Positions of a merge pass, each with the newest revision that the history had when the pass was
@@ -64,8 +65,9 @@ final class MergeCheckpoints {
     checkpoints.clear();
   }
 
-  Checkpoint[] toArray() {
-    return checkpoints.toArray(new Checkpoint[0]);
+  /** The checkpoints in rising order. */
+  Iterator<Checkpoint> iterator() {
+    return checkpoints.iterator();
   }
 
   int storedBytes() {

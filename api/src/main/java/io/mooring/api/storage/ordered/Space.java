@@ -53,16 +53,26 @@ public enum Space {
 
   /**
    * Compares the bytes between position and limit of two keys in the order of every space:
-   * unsigned, and a prefix before the longer key.
+   * unsigned, and a prefix before the longer key. Both buffers must be big-endian.
    */
   public static int compareKeys(ByteBuffer left, ByteBuffer right) {
-    int at = left.mismatch(right);
-    if (at < 0) {
-      return 0;
+    // Keys are short: the call of ByteBuffer.mismatch costs more than these loops.
+    int leftAt = left.position();
+    int rightAt = right.position();
+    int common = Math.min(left.remaining(), right.remaining());
+    int at = 0;
+    for (; at + Long.BYTES <= common; at += Long.BYTES) {
+      int order = Long.compareUnsigned(left.getLong(leftAt + at), right.getLong(rightAt + at));
+      if (order != 0) {
+        return order;
+      }
     }
-    if (at >= left.remaining() || at >= right.remaining()) {
-      return left.remaining() - right.remaining();
+    for (; at < common; at++) {
+      int order = Byte.compareUnsigned(left.get(leftAt + at), right.get(rightAt + at));
+      if (order != 0) {
+        return order;
+      }
     }
-    return Byte.compareUnsigned(left.get(left.position() + at), right.get(right.position() + at));
+    return left.remaining() - right.remaining();
   }
 }

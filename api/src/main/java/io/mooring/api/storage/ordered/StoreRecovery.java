@@ -6,6 +6,7 @@ import io.mooring.api.storage.tree.TreeBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 
 /**
@@ -78,7 +79,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
    */
   private static PersistentTree<Row> newest(List<Row> rows, SlabAllocator slabs) {
     Row[] sorted = rows.toArray(new Row[0]);
-    Arrays.sort(sorted, (a, b) -> Arrays.compareUnsigned(a.key, b.key));
+    RowSort.byKey(sorted);
     TreeBuilder<Row> overlay = new TreeBuilder<>();
     for (int i = 0; i < sorted.length; i++) {
       // The sort is stable, so the newest change of a key comes last.
@@ -103,51 +104,52 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
    * </pre>
    */
   private static final class MergedRows {
-
     private final ByteBuffer passPosition;
     private final long passFrom;
-    private final MergeCheckpoints.Checkpoint[] running;
-    private final MergeCheckpoints.Checkpoint[] last;
-
-    /** No change above this main revision is known to be merged. */
-    private final long newest;
+    private final Pass running;
+    private final Pass last;
 
     MergedRows(StoreMeta meta) {
       passPosition = ByteBuffer.wrap(meta.passPosition);
       passFrom = meta.passFrom;
-      running = meta.checkpoints.toArray();
-      last = meta.lastPassCheckpoints.toArray();
-      newest = Math.max(passFrom, Math.max(newest(running), newest(last)));
+      running = new Pass(meta.checkpoints);
+      last = new Pass(meta.lastPassCheckpoints);
     }
 
-    private static long newest(MergeCheckpoints.Checkpoint[] checkpoints) {
-      return checkpoints.length == 0 ? 0 : checkpoints[checkpoints.length - 1].historyThrough();
-    }
-
-    /** Whether this change, or a later one of its key, is certainly merged. */
+    /**
+     * Whether this change, or a later one of its key, is certainly merged.
+     *
+     * @param main not below that of the call before
+     */
     boolean has(ByteBuffer key, long main) {
-      if (main > newest) {
-        return false;
-      }
       if (Space.compareKeys(key, passPosition) > 0) {
-        return main <= through(last, key);
+        return last.hasMerged(key, main);
       }
-      return main <= passFrom || main <= through(running, key);
+      return main <= passFrom || running.hasMerged(key, main);
+    }
+  }
+
+  /** The checkpoints of one pass, for changes that are asked about in revision order. */
+  private static final class Pass {
+    private final Iterator<MergeCheckpoints.Checkpoint> later;
+
+    /** The first checkpoint that has the current change in its history, or else the last one. */
+    private ByteBuffer position = ByteBuffer.wrap(Row.NO_BYTES);
+
+    private long historyThrough;
+
+    Pass(MergeCheckpoints checkpoints) {
+      later = checkpoints.iterator();
     }
 
-    /** The history revision at the last checkpoint before a key; 0 when there is none. */
-    private static long through(MergeCheckpoints.Checkpoint[] checkpoints, ByteBuffer key) {
-      int low = 0;
-      int high = checkpoints.length;
-      while (low < high) {
-        int mid = (low + high) >>> 1;
-        if (Space.compareKeys(ByteBuffer.wrap(checkpoints[mid].position()), key) < 0) {
-          low = mid + 1;
-        } else {
-          high = mid;
-        }
+    /** Whether the pass was still below the key when the history had the change. */
+    boolean hasMerged(ByteBuffer key, long main) {
+      while (historyThrough < main && later.hasNext()) {
+        MergeCheckpoints.Checkpoint next = later.next();
+        position = ByteBuffer.wrap(next.position());
+        historyThrough = next.historyThrough();
       }
-      return low == 0 ? 0 : checkpoints[low - 1].historyThrough();
+      return main <= historyThrough && Space.compareKeys(position, key) < 0;
     }
   }
 }

@@ -1,0 +1,96 @@
+package io.mooring.api.storage.ordered;
+
+import java.util.Arrays;
+
+/**
+ * Sorts rows by key. A start sorts up to 100,000 of them before the JVM has optimized any code, and
+ * comparing the keys themselves, each at another place in memory, would take a fifth of its time.
+ *
+ * <p>So each row gets a number: the first four bytes in which the keys differ, and then its index.
+ * The numbers are sorted, and rows with the same four bytes are sorted again by their next ones.
+ *
+ * <pre>
+ *   pods/web-2   pods/db-1   pods/web-1        the common prefix is "pods/"
+ *   "web-" 0     "db-1" 1    "web-" 2          db-1 is in place; the others go on with "2" and "1"
+ * </pre>
+ */
+final class RowSort {
+
+  /** Fewer rows are not worth their numbers. */
+  private static final int FEW_ROWS = 8;
+
+  /** Limits the recursion, for keys that differ only here and there over their whole length. */
+  private static final int MAX_ROUNDS = 32;
+
+  private static final int DIGIT_BYTES = Integer.BYTES;
+
+  private final Row[] rows;
+  private final long[] numbers;
+
+  private RowSort(Row[] rows) {
+    this.rows = rows;
+    numbers = new long[rows.length];
+  }
+
+  /** Sorts in the order of {@link Space#compareKeys}. Rows of the same key keep their order. */
+  static void byKey(Row[] rows) {
+    new RowSort(rows).sort(0, rows.length, MAX_ROUNDS);
+  }
+
+  private void sort(int from, int to, int roundsLeft) {
+    if (to - from < FEW_ROWS || roundsLeft == 0) {
+      sortByComparing(from, to);
+      return;
+    }
+    int offset = commonPrefix(from, to);
+    for (int i = from; i < to; i++) {
+      numbers[i] = (long) digit(rows[i].key, offset) << Integer.SIZE | (i - from);
+    }
+    Arrays.sort(numbers, from, to);
+    if (sameDigit(from, to - 1)) {
+      sortByComparing(from, to); // keys are equal, or differ in zeros at their ends
+      return;
+    }
+    Row[] before = Arrays.copyOfRange(rows, from, to);
+    for (int i = from; i < to; i++) {
+      rows[i] = before[(int) numbers[i]];
+    }
+    for (int first = from, end; first < to; first = end) {
+      end = first + 1;
+      while (end < to && sameDigit(first, end)) {
+        end++;
+      }
+      sort(first, end, roundsLeft - 1);
+    }
+  }
+
+  private void sortByComparing(int from, int to) {
+    if (to - from > 1) {
+      Arrays.sort(rows, from, to, (left, right) -> Arrays.compareUnsigned(left.key, right.key));
+    }
+  }
+
+  private boolean sameDigit(int left, int right) {
+    return numbers[left] >> Integer.SIZE == numbers[right] >> Integer.SIZE;
+  }
+
+  private int commonPrefix(int from, int to) {
+    byte[] first = rows[from].key;
+    int length = first.length;
+    for (int i = from + 1; i < to; i++) {
+      byte[] key = rows[i].key;
+      int differs = Arrays.mismatch(first, 0, length, key, 0, Math.min(length, key.length));
+      length = differs < 0 ? length : differs;
+    }
+    return length;
+  }
+
+  /** Four bytes of a key, with zeros behind its end, as a signed number in the order of keys. */
+  private static int digit(byte[] key, int offset) {
+    int digit = 0;
+    for (int at = offset; at < offset + DIGIT_BYTES; at++) {
+      digit = digit << Byte.SIZE | (at < key.length ? key[at] & 0xff : 0);
+    }
+    return digit ^ Integer.MIN_VALUE;
+  }
+}
