@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The size is limited; the oldest entries are evicted first. Beyond a few megabytes the cache
  * grows only while keys are missed, so keys that are written once cost no memory. Entries are bytes
  * outside the heap, so a million of them cost the garbage collector nothing. Only keys that exist
- * are cached. The cache belongs to the apply thread, which makes every change and therefore always
- * keeps it correct.
+ * are cached.
+ *
+ * <p>The cache belongs to the apply thread. It answers only for keys outside the overlay: the entry
+ * of a key in the overlay may be old, and the {@link Trimmer} replaces it when the key leaves. So a
+ * key that changes often costs nothing here.
  *
  * <pre>
  *   segment, by hash    ring   [ entry | entry | ... ]    oldest at tail, next at head
@@ -87,17 +90,17 @@ final class NewestCache {
   /** Stores the newest change of a key that had to be read from the store. */
   void putMissed(Row row) {
     segments[hash(row.key) >>> SEGMENT_SHIFT].misses++;
-    put(row, row.links());
+    put(row);
   }
 
-  /** Stores a change, which has these links, as the newest one of its key. */
-  void put(Row row, Links links) {
+  /** Stores a change as the newest one of its key. */
+  void put(Row row) {
     byte[] key = row.key;
     int hash = hash(key);
     int at = hash >>> SEGMENT_SHIFT;
     Segment segment = segments[at];
     int slot = segment.find(key, hash);
-    if (row.tombstone() || !encode(row, links)) {
+    if (row.tombstone() || !encode(row, row.links())) {
       if (slot >= 0) {
         segment.invalidate(slot);
       }
@@ -117,16 +120,6 @@ final class NewestCache {
       segment.invalidate(slot);
     }
     segment.append(encoded, hash);
-  }
-
-  /** Removes a key. */
-  void remove(byte[] key) {
-    int hash = hash(key);
-    Segment segment = segments[hash >>> SEGMENT_SHIFT];
-    int slot = segment.find(key, hash);
-    if (slot >= 0) {
-      segment.invalidate(slot);
-    }
   }
 
   /** Approximate memory use. Any thread; the value may be slightly old. */

@@ -26,9 +26,6 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   /** A delete of a range reads a page of at most 1,000 keys before it deletes them. */
   private static final int WALKED_ROWS = 1_024;
 
-  /** A larger batch decodes its links again; kept, they would be half of its objects. */
-  private static final int KEPT_LINKS = 16_384;
-
   private final OrderedEngine engine;
   private final HeapState base;
   private final TreeEditor<Row> overlay;
@@ -37,9 +34,6 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   private final List<Row> seeds = new ArrayList<>();
   private final List<Row> changes = new ArrayList<>();
-
-  /** Links of the first {@link #changes}; reading them back from the slabs means decoding them. */
-  private final List<Links> changesLinks = new ArrayList<>();
 
   private @Nullable TreeEditor<TableRow> ownTables;
 
@@ -100,7 +94,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
       keyCount++;
       counts.add(key, 1);
     }
-    add(new Row(written, payload.length, links, deadBefore), links);
+    add(new Row(written, payload.length, links, deadBefore));
   }
 
   @Override
@@ -120,7 +114,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     }
     long main = at.main();
     Version tombstone = new Version(key, main, main, at.sub(), 0, 0, Row.NO_BYTES);
-    add(new Row(tombstone, 0, links, deadBefore), links);
+    add(new Row(tombstone, 0, links, deadBefore));
   }
 
   private void checkRise(Revision at) {
@@ -132,16 +126,13 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     lastSub = at.sub();
   }
 
-  private void add(Row described, Links links) {
+  private void add(Row described) {
     Row row = engine.slabs().add(described, codec.encode(described, true, 0));
     row.replaced = overlay.put(row.key, row);
     lastLookupKey = row.key;
     lastLookup = row;
     tail.add(row);
     changes.add(row);
-    if (changesLinks.size() < KEPT_LINKS) {
-      changesLinks.add(links);
-    }
     writtenBytes += row.logicalBytes();
     heapBytes += row.heapBytes();
   }
@@ -245,10 +236,6 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   List<Row> changes() {
     return changes;
-  }
-
-  Links linksOf(int change) {
-    return change < KEPT_LINKS ? changesLinks.get(change) : changes.get(change).links();
   }
 
   long writtenBytes() {

@@ -105,7 +105,7 @@ public final class OrderedEngine implements MvccEngine {
     cache = new RowCache(profile.heapCacheBytes() / 4);
     newest = new NewestCache(profile.heapCacheBytes() / 4 * 3);
     slabs = recovery.slabs();
-    trimmer = new Trimmer(slabs);
+    trimmer = new Trimmer(slabs, newest);
     heap = recovery.heap();
     writerOverlay = heap.overlay();
     reportedIndex = meta.appliedIndex;
@@ -213,10 +213,8 @@ public final class OrderedEngine implements MvccEngine {
     checkOpen();
     backlog.check();
     List<Row> changes = committed.changes();
-    for (int i = 0; i < changes.size(); i++) {
-      Row row = changes.get(i);
+    for (Row row : changes) {
       cache.changed(row.key, row.main);
-      newest.put(row, committed.linksOf(i));
     }
     if (!changes.isEmpty()) {
       lastChangeMain = changes.get(changes.size() - 1).main;

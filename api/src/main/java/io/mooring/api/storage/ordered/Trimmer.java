@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Trimmer {
 
   private final SlabAllocator slabs;
+  private final NewestCache newest;
 
   /** Results of store transactions, from the writer thread to the apply thread. */
   private final ConcurrentLinkedQueue<FlushResult> stored = new ConcurrentLinkedQueue<>();
@@ -25,8 +26,12 @@ final class Trimmer {
 
   private int dropped;
 
-  Trimmer(SlabAllocator slabs) {
+  /**
+   * @param newest gets each key that leaves the overlay
+   */
+  Trimmer(SlabAllocator slabs, NewestCache newest) {
     this.slabs = slabs;
+    this.newest = newest;
   }
 
   /** Adds the result of a transaction. Writer thread, in the order of the transactions. */
@@ -100,9 +105,11 @@ final class Trimmer {
   }
 
   @SuppressWarnings("ReferenceEquality")
-  private static void dropMerged(Row row, TreeEditor<Row> overlay) {
+  private void dropMerged(Row row, TreeEditor<Row> overlay) {
     Row removed = overlay.remove(row.key);
-    if (removed != null && removed != row) {
+    if (removed == row) {
+      newest.put(row);
+    } else if (removed != null) {
       // The key has changed since it was merged. This is rare, so removing first and putting back
       // is cheaper than a lookup for each row.
       overlay.put(removed.key, removed);

@@ -28,7 +28,7 @@ class NewestCacheTest {
             Row row = row(key, step, random);
             if (random.nextInt(20) == 0) {
               newest.remove(key);
-              cache.remove(key);
+              cache.put(row(new Version(key, step, step, 0, 0, 0, Row.NO_BYTES)));
             } else {
               newest.put(key, row);
               cache.putMissed(row);
@@ -68,7 +68,7 @@ class NewestCacheTest {
             .mapToObj(i -> ("key/" + i).getBytes(StandardCharsets.UTF_8))
             .map(key -> row(new Version(key, 5, 5, 0, 1, 0, new byte[3])))
             .toList();
-    rows.forEach(row -> cache.put(row, Links.NONE));
+    rows.forEach(cache::put);
     assertThat(cache.usedBytes()).isLessThan(5 << 20);
 
     for (int pass = 0; pass < 2; pass++) {
