@@ -30,26 +30,33 @@ final class GoDuration {
     if (rest.isEmpty() || rest.length() > 64) {
       return null;
     }
-    BigDecimal total = BigDecimal.ZERO;
+    long total = 0;
     int at = 0;
     while (at < rest.length()) {
       int numberEnd = skip(rest, at, true);
       int unitEnd = skip(rest, numberEnd, false);
       Long unitNs = UNITS_NS.get(rest.substring(numberEnd, unitEnd));
-      String number = rest.substring(at, numberEnd);
-      if (unitNs == null || number.chars().noneMatch(Character::isDigit)) {
+      if (unitNs == null) {
         return null;
       }
-      if (number.indexOf('.') != number.lastIndexOf('.')) {
+      try {
+        total = Math.addExact(total, multiply(rest.substring(at, numberEnd), unitNs));
+      } catch (NumberFormatException | ArithmeticException e) {
         return null;
       }
-      total = total.add(new BigDecimal(number).multiply(BigDecimal.valueOf(unitNs)));
       at = unitEnd;
     }
-    if (total.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-      return null;
-    }
-    return negative ? -total.longValue() : total.longValue();
+    return negative ? -total : total;
+  }
+
+  /** Only a fraction needs {@link BigDecimal}, whose class takes 10 ms of a start to initialize. */
+  private static long multiply(String number, long unitNs) {
+    return number.contains(".")
+        ? new BigDecimal(number)
+            .multiply(BigDecimal.valueOf(unitNs))
+            .toBigInteger()
+            .longValueExact()
+        : Math.multiplyExact(Long.parseLong(number), unitNs);
   }
 
   private static int skip(String text, int from, boolean number) {
