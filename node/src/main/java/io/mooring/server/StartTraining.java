@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -44,7 +45,8 @@ import java.util.stream.IntStream;
  *       one. For this a member on each engine, which gets a few requests, is enough.
  *   <li>Java 25 also writes which methods were busy, and how. Later starts compile these methods at
  *       once and well. For this a cluster of three members serves clients under full load for some
- *       seconds, so that the code of leaders, followers, watches and leases is all there.
+ *       seconds, so that the code of leaders, followers, watches and leases is all there. Then the
+ *       members start again, for the code that recovers a store.
  * </ul>
  */
 final class StartTraining {
@@ -68,13 +70,16 @@ final class StartTraining {
   static void run(List<String> arguments) {
     Path directory = Path.of(arguments.get(0));
     int loadSeconds = arguments.size() > 1 ? Integer.parseInt(arguments.get(1)) : 0;
-    Vertx vertx = Vertx.vertx(VertxLoop.options());
-    vertx.setTimer(LIMIT_MS, expired -> Runtime.getRuntime().halt(1));
+    CompletableFuture.delayedExecutor(LIMIT_MS, TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(() -> Runtime.getRuntime().halt(1));
     Engines engines = Engines.find();
+    // First of all, or Log4j would configure itself to log nothing. This member idles to the end.
+    NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
+    MemberProcess.run(first, List.of(), System.err);
+    Vertx vertx = Vertx.vertx(VertxLoop.options());
     for (String engine : engines.names()) {
       NodeConfig config =
           config(engines, "--storage-engine=" + engine, "--data-dir=" + directory.resolve(engine));
-      Logging.install(config.logs());
       // The second start finds data, and needs other classes.
       for (int i = 0; i < 2; i++) {
         try (Node node = start(config)) {
@@ -104,14 +109,14 @@ final class StartTraining {
     return NodeConfig.read(Settings.resolve(parsed.flags(), Map.of()), engines.names());
   }
 
-  /** Starts three members, and puts all of them under load. */
+  /** Puts three members under load, and starts them again on the data that they have then. */
   private static void loadCluster(Engines engines, Path directory, int seconds) {
     List<String> peers = freeLocalUrls(MEMBERS);
     String cluster =
         IntStream.range(0, MEMBERS)
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
             .collect(Collectors.joining(","));
-    List<CompletableFuture<Node>> starting =
+    List<NodeConfig> members =
         IntStream.range(0, MEMBERS)
             .mapToObj(
                 i ->
@@ -122,10 +127,18 @@ final class StartTraining {
                         "--listen-peer-urls=" + peers.get(i),
                         "--initial-advertise-peer-urls=" + peers.get(i),
                         "--initial-cluster=" + cluster))
+            .toList();
+    runCluster(members, nodes -> runClients(nodes, seconds));
+    runCluster(members, nodes -> {});
+  }
+
+  private static void runCluster(List<NodeConfig> members, Consumer<List<Node>> work) {
+    List<CompletableFuture<Node>> starting =
+        members.stream()
             .map(config -> CompletableFuture.supplyAsync(() -> start(config), StartTraining::run))
             .toList();
     List<Node> nodes = starting.stream().map(CompletableFuture::join).toList();
-    runClients(nodes, seconds);
+    work.accept(nodes);
     List<CompletableFuture<Void>> closing =
         nodes.stream()
             .map(node -> CompletableFuture.runAsync(node::close, StartTraining::run))
