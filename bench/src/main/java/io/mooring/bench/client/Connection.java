@@ -1,6 +1,7 @@
 package io.mooring.bench.client;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -68,6 +69,11 @@ public final class Connection extends ByteToMessageDecoder {
   private long unacknowledgedBytes;
   private boolean reading;
   private @Nullable String lost;
+
+  // The DATA frame of which only a part has arrived; no bytes are missing without one.
+  private int missingDataBytes;
+  private int dataFlags;
+  private int dataStream;
 
   /** A body, or the rest of one, that waits for the server's flow control. */
   private record Waiting(Call call, ByteBuf body, boolean last) {}
@@ -258,16 +264,25 @@ public final class Connection extends ByteToMessageDecoder {
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> unused)
       throws Http2Exception {
     reading = true;
+    if (lost == null && missingDataBytes > 0) {
+      partOfData(in);
+    }
     while (lost == null && in.readableBytes() >= FRAME_HEADER_BYTES) {
       int start = in.readerIndex();
       int length = in.getUnsignedMedium(start);
-      if (in.readableBytes() < FRAME_HEADER_BYTES + length) {
-        return;
-      }
       int end = start + FRAME_HEADER_BYTES + length;
       int type = in.getUnsignedByte(start + 3);
       int flags = in.getUnsignedByte(start + 4);
       int stream = in.getInt(start + 5) & Integer.MAX_VALUE;
+      if (end > in.writerIndex()) {
+        if (type == DATA && (flags & PADDED) == 0) {
+          missingDataBytes = length;
+          dataFlags = flags;
+          dataStream = stream;
+          partOfData(in.skipBytes(FRAME_HEADER_BYTES));
+        }
+        return;
+      }
       in.readerIndex(start + FRAME_HEADER_BYTES);
       if (type == HEADERS && (flags & END_HEADERS) == 0) {
         end = headersInParts(in, start, end, stream, flags);
@@ -284,6 +299,18 @@ public final class Connection extends ByteToMessageDecoder {
       in.skipBytes(in.readableBytes());
       ctx.close();
     }
+  }
+
+  /**
+   * Takes what has arrived of a DATA frame. If those bytes waited for the rest, the decoder would
+   * copy each later read behind them, and so nearly every byte of a large reply.
+   */
+  private void partOfData(ByteBuf in) {
+    int length = Math.min(missingDataBytes, in.readableBytes());
+    int end = in.readerIndex() + length;
+    missingDataBytes -= length;
+    data(missingDataBytes == 0 ? dataFlags : 0, dataStream, in, length);
+    in.readerIndex(end);
   }
 
   /** Joins a header block with its continuations. Returns its end, or −1 if a part is missing. */
@@ -448,7 +475,8 @@ public final class Connection extends ByteToMessageDecoder {
     int rest = end - from.readerIndex();
     if (from != partial && rest > 0) {
       int expected = rest < GRPC_PREFIX_BYTES ? 0 : from.getInt(from.readerIndex() + 1);
-      ByteBuf start = Unpooled.buffer(Math.max(expected + GRPC_PREFIX_BYTES, 256));
+      ByteBuf start =
+          ByteBufAllocator.DEFAULT.heapBuffer(Math.max(expected + GRPC_PREFIX_BYTES, 256));
       call.partial = start.writeBytes(from, rest);
     } else if (partial != null && rest == 0) {
       call.release();
