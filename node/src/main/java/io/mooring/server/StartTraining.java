@@ -70,8 +70,10 @@ final class StartTraining {
   static void run(List<String> arguments) {
     Path directory = Path.of(arguments.get(0));
     int loadSeconds = arguments.size() > 1 ? Integer.parseInt(arguments.get(1)) : 0;
-    CompletableFuture.delayedExecutor(LIMIT_MS, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> Runtime.getRuntime().halt(1));
+    CompletableFuture<Void> limit =
+        CompletableFuture.runAsync(
+            () -> Runtime.getRuntime().halt(1),
+            CompletableFuture.delayedExecutor(LIMIT_MS, TimeUnit.MILLISECONDS));
     Engines engines = Engines.find();
     // First of all, or Log4j would configure itself to log nothing. This member idles to the end.
     NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
@@ -91,6 +93,7 @@ final class StartTraining {
       loadCluster(engines, directory, loadSeconds);
     }
     Futures.await(vertx.close(), "closing");
+    limit.cancel(false);
   }
 
   private static Node start(NodeConfig config) {
