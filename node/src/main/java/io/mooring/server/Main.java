@@ -62,7 +62,7 @@ public final class Main {
   private static int run(String[] args) {
     try {
       if (args.length > 1 && args[0].equals(StartTraining.COMMAND)) {
-        StartTraining.run(List.of(args).subList(1, args.length));
+        StartTraining.run(List.of(args).subList(1, args.length), ERR);
         return 0;
       }
       String command = args.length == 0 ? "" : args[0];

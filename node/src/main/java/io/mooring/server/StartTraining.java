@@ -23,6 +23,7 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -66,8 +67,9 @@ final class StartTraining {
    *
    * @param arguments a directory, absent or empty, which the caller deletes afterwards; and how
    *     many seconds the cluster works under load, 0 without it
+   * @param terminal as for {@link MemberProcess#run}
    */
-  static void run(List<String> arguments) {
+  static void run(List<String> arguments, PrintStream terminal) {
     Path directory = Path.of(arguments.get(0));
     int loadSeconds = arguments.size() > 1 ? Integer.parseInt(arguments.get(1)) : 0;
     CompletableFuture<Void> limit =
@@ -77,7 +79,7 @@ final class StartTraining {
     Engines engines = Engines.find();
     // First of all, or Log4j would configure itself to log nothing. This member idles to the end.
     NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
-    MemberProcess.run(first, List.of(), System.err);
+    MemberProcess.run(first, List.of(), terminal);
     Vertx vertx = Vertx.vertx(VertxLoop.options());
     for (String engine : engines.names()) {
       NodeConfig config =
