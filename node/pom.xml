@@ -134,7 +134,6 @@
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-layout-template-json</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.lmax</groupId>

@@ -114,7 +114,7 @@ public final class Main {
                   NodeConfig.read(
                           Settings.resolve(parsed.flags(), System.getenv()), engines.names())
                       .logs(),
-              Logging::replace)
+              Logging::setLevel)
           .start();
     }
     return RUNNING;

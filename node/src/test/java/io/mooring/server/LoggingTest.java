@@ -2,8 +2,10 @@ package io.mooring.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.base.StartException;
 import io.mooring.server.config.LogRotation;
 import io.mooring.server.config.NodeConfig.Logs;
 import io.vertx.core.json.JsonObject;
@@ -78,6 +80,51 @@ class LoggingTest {
     assertThat(fields.getString("level")).isEqualTo("warn");
     assertThat(fields.getString("msg")).isEqualTo("host " + HOSTILE + " was refused");
     assertThat(fields.getString("error")).startsWith("java.lang.IllegalStateException: " + HOSTILE);
+  }
+
+  /** Without the check Log4j printed stack traces, and the member ran without a log. */
+  @Test
+  void aFileThatCannotBeWrittenEndsTheStart(@TempDir Path directory) throws IOException {
+    Path plainFile = Files.createFile(directory.resolve("file"));
+    for (Path output : List.of(directory, plainFile.resolve("member.log"))) {
+      Logs logs =
+          new Logs(
+              "INFO", true, List.of("stderr", output.toString()), false, new Logs.Slow(1, 1), null);
+      assertThatThrownBy(() -> Logging.install(logs))
+          .isInstanceOf(StartException.class)
+          .hasMessageStartingWith("cannot write the log to " + output + " (--log-outputs): ");
+    }
+  }
+
+  @Test
+  void linesAreAppendedAndLibrariesAreQuietExceptAtDebug(@TempDir Path directory)
+      throws IOException {
+    Path file = Files.writeString(directory.resolve("member.log"), "earlier\n");
+    Logs logs = new Logs("INFO", false, List.of(file.toString()), false, new Logs.Slow(1, 1), null);
+    try (LoggerContext context = new LoggerContext("file")) {
+      context.start(Logging.configuration(logs));
+      context.getLogger("io.mooring.Test").debug("hidden");
+      context.getLogger("io.mooring.Test").info("shown");
+      context.getLogger("io.netty.Test").warn("hidden");
+      context.getLogger("io.netty.Test").error("shown");
+      Logging.setLevel(context, "INFO");
+      assertThat(context.getConfiguration().getRootLogger().hasFilter()).isTrue();
+      Logging.setLevel(context, "DEBUG");
+      assertThat(context.getConfiguration().getRootLogger().hasFilter()).isFalse();
+      context.getLogger("io.netty.Test").debug("shown");
+      Logging.setLevel(context, "WARN");
+      context.getLogger("io.netty.Test").warn("hidden");
+      context.getLogger("io.mooring.Test").info("hidden");
+      context.getLogger("io.mooring.Test").warn("shown");
+    }
+    assertThat(Files.readAllLines(file))
+        .map(line -> line.replaceFirst("^\\S+Z ", ""))
+        .containsExactly(
+            "earlier",
+            "INFO  Test shown",
+            "ERROR Test shown",
+            "DEBUG Test shown",
+            "WARN  Test shown");
   }
 
   @Test
