@@ -31,7 +31,7 @@ final class HistoryReader {
   private final boolean prevKv;
 
   private final List<RevisionEvents> revisions = new ArrayList<>();
-  private List<ChangeEvent> current = new ArrayList<>();
+  private final List<ChangeEvent> current = new ArrayList<>();
   private long currentRevision;
   private long bytes;
 
@@ -98,8 +98,9 @@ final class HistoryReader {
             currentRevision = changes.modRevision();
           }
           rows++;
-          if (interest.contains(changes.key())) {
-            add(snapshot, changes, firstReadable);
+          ByteBuffer key = changes.key();
+          if (interest.contains(key)) {
+            add(snapshot, copy(key), changes, firstReadable);
           }
         }
       }
@@ -118,8 +119,7 @@ final class HistoryReader {
         : Math.min(compactRevision, pin.revision());
   }
 
-  private void add(Snapshot snapshot, ChangeCursor changes, long firstReadable) {
-    byte[] key = copy(changes.key());
+  private void add(Snapshot snapshot, byte[] key, ChangeCursor changes, long firstReadable) {
     byte[] previous = null;
     boolean creation = !changes.tombstone() && changes.createRevision() == currentRevision;
     long before = currentRevision - 1;
@@ -137,8 +137,10 @@ final class HistoryReader {
 
   private void endRevision() {
     if (!current.isEmpty()) {
-      revisions.add(new RevisionEvents(currentRevision, List.copyOf(current)));
-      current = new ArrayList<>();
+      List<ChangeEvent> events =
+          current.size() == 1 ? List.of(current.get(0)) : List.copyOf(current);
+      revisions.add(new RevisionEvents(currentRevision, events));
+      current.clear();
     }
   }
 
