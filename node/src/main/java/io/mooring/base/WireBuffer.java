@@ -34,10 +34,11 @@ public final class WireBuffer {
   /** The current chunk, if it is on the heap. */
   private byte[] chunk;
 
-  private int used;
-
-  /** The current chunk, if it is from the pool. */
+  /** The current chunk, if it is from the pool. Its position stays at 0. */
   private @Nullable ByteBuffer lent;
+
+  /** Bytes written to the current chunk, of either kind. */
+  private int used;
 
   /** All chunks from the pool. */
   private List<ByteBuffer> borrowed = List.of();
@@ -60,7 +61,7 @@ public final class WireBuffer {
 
   /** Returns the number of bytes written so far. */
   public int size() {
-    return fullBytes + used + (lent == null ? 0 : lent.position());
+    return fullBytes + used;
   }
 
   /** Adds a varint field; zero is left out, as proto3 does. */
@@ -84,8 +85,17 @@ public final class WireBuffer {
 
   /** Adds a length-delimited field. The bytes are copied; the source's position is unchanged. */
   public void bytesField(int number, ByteBuffer source) {
-    delimited(number, source.remaining());
-    bytes(source);
+    int length = source.remaining();
+    ByteBuffer to = lent;
+    if (to != null && CHUNK_BYTES - used - 2 * MAX_VARINT_BYTES >= length) {
+      // Nearly every key-value of a large list takes this path, which checks the room only once.
+      int at = putVarint(to, putVarint(to, used, (long) number << 3 | LENGTH_DELIMITED), length);
+      to.put(at, source, source.position(), length);
+      used = at + length;
+    } else {
+      delimited(number, length);
+      bytes(source);
+    }
   }
 
   /** Adds a length-delimited field. The bytes are copied. */
@@ -100,13 +110,19 @@ public final class WireBuffer {
     if (lent == null) {
       used = putVarint(chunk, used, value);
     } else {
-      long rest = value;
-      while ((rest & ~0x7fL) != 0) {
-        lent.put((byte) (rest | 0x80));
-        rest >>>= 7;
-      }
-      lent.put((byte) rest);
+      used = putVarint(lent, used, value);
     }
+  }
+
+  private static int putVarint(ByteBuffer to, int from, long value) {
+    int at = from;
+    long rest = value;
+    while ((rest & ~0x7fL) != 0) {
+      to.put(at++, (byte) (rest | 0x80));
+      rest >>>= 7;
+    }
+    to.put(at++, (byte) rest);
+    return at;
   }
 
   /**
@@ -142,11 +158,10 @@ public final class WireBuffer {
   private void copy(ByteBuffer source, int from, int length) {
     if (lent == null) {
       source.get(from, chunk, used, length);
-      used += length;
     } else {
-      lent.put(lent.position(), source, from, length);
-      lent.position(lent.position() + length);
+      lent.put(used, source, from, length);
     }
+    used += length;
   }
 
   /** Adds bytes without a tag or length. */
@@ -154,10 +169,10 @@ public final class WireBuffer {
     ensure(length);
     if (lent == null) {
       System.arraycopy(source, from, chunk, used, length);
-      used += length;
     } else {
-      lent.put(source, from, length);
+      lent.put(used, source, from, length);
     }
+    used += length;
   }
 
   /** Adds the fields of a message, without a tag or length. */
@@ -165,7 +180,7 @@ public final class WireBuffer {
     int length = message.getSerializedSize();
     ensure(length);
     if (lent != null) {
-      lent.put(message.toByteArray());
+      bytes(message.toByteArray(), 0, length);
       return;
     }
     CodedOutputStream out = CodedOutputStream.newInstance(chunk, used, length);
@@ -198,10 +213,7 @@ public final class WireBuffer {
       all.add(done.duplicate());
     }
     if (used > 0) {
-      all.add(ByteBuffer.wrap(chunk, 0, used));
-    }
-    if (lent != null) {
-      all.add(lent.duplicate().flip());
+      all.add(written());
     }
     return all;
   }
@@ -268,7 +280,12 @@ public final class WireBuffer {
   }
 
   private int room() {
-    return lent == null ? chunk.length - used : lent.remaining();
+    return (lent == null ? chunk.length : CHUNK_BYTES) - used;
+  }
+
+  /** Returns the written part of the current chunk. */
+  private ByteBuffer written() {
+    return lent == null ? ByteBuffer.wrap(chunk, 0, used) : lent.slice(0, used);
   }
 
   private void borrow(List<ByteBuffer> chunks) {
@@ -280,14 +297,10 @@ public final class WireBuffer {
 
   private void seal() {
     if (used > 0) {
-      full.add(ByteBuffer.wrap(chunk, 0, used));
+      full.add(written());
       fullBytes = Math.addExact(fullBytes, used);
       used = 0;
     }
-    if (lent != null) {
-      full.add(lent.duplicate().flip());
-      fullBytes = Math.addExact(fullBytes, lent.position());
-      lent = null;
-    }
+    lent = null;
   }
 }

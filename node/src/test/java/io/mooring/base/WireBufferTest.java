@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,24 @@ class WireBufferTest {
       assertThat(pooled.toByteArray()).isEqualTo(plain.toByteArray());
       pooled.recycle();
       assertThat(pool.lent()).isZero();
+    }
+  }
+
+  /** The field begins at each of the last bytes of a chunk, so it ends in that one or the next. */
+  @Test
+  void aFieldMayCrossTheEndOfAChunk() {
+    ByteBuffer value = ByteBuffer.allocateDirect(203);
+    value.put(0, "x".repeat(203).getBytes(StandardCharsets.US_ASCII)).put(3, (byte) 7).position(3);
+    for (int left = 0; left < 240; left++) {
+      WireBuffer pooled = new WireBuffer(10, pool);
+      WireBuffer plain = new WireBuffer(10);
+      for (WireBuffer buffer : List.of(pooled, plain)) {
+        buffer.bytes(ByteBuffer.allocate(10 + WireBuffer.CHUNK_BYTES - left));
+        buffer.bytesField(2, value);
+        buffer.bytesField(300, value);
+      }
+      assertThat(pooled.toByteArray()).as("%d bytes left", left).isEqualTo(plain.toByteArray());
+      pooled.recycle();
     }
   }
 

@@ -132,7 +132,7 @@ final class LeafPage {
       windowAddress = start;
       window = MEMORY.newDirectByteBuffer(start, (int) WINDOW_BYTES).order(ByteOrder.nativeOrder());
       key = window.duplicate();
-      value = window.duplicate();
+      value = window.asReadOnlyBuffer();
     }
   }
 

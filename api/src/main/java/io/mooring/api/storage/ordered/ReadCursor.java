@@ -122,7 +122,7 @@ abstract class ReadCursor implements ChangeCursor {
     }
     try {
       reads.view();
-      return slot.payload(reads.codec);
+      return slot.payloadInPlace(reads.codec);
     } catch (EngineException e) {
       throw engine.reportFault(e);
     }

@@ -108,10 +108,20 @@ final class VersionSlot {
   /** A read-only, borrowed view of the payload with a verified checksum. */
   ByteBuffer payload(RecordCodec codec) {
     Row shown = row;
-    if (shown != null) {
-      return shown.payloadView();
-    }
-    ByteBuffer payload = payloadHolder.asReadOnlyBuffer();
+    return shown != null ? shown.payloadView() : narrow(payloadHolder.asReadOnlyBuffer(), codec);
+  }
+
+  /**
+   * Like {@link #payload}, but may return the record's own buffer, with its position and limit
+   * moved. A list then allocates nothing for a row.
+   */
+  ByteBuffer payloadInPlace(RecordCodec codec) {
+    return row == null && payloadHolder.isReadOnly()
+        ? narrow(payloadHolder, codec)
+        : payload(codec);
+  }
+
+  private ByteBuffer narrow(ByteBuffer payload, RecordCodec codec) {
     payload.limit(payloadOffset + payloadLength).position(payloadOffset);
     if (payloadCrc != UNCHECKED) {
       codec.checkPayload(payload, payloadCrc);
