@@ -71,13 +71,12 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
   }
 
   /** Whether a key and its value, both at known places of a reply, belong together. */
-  boolean isRight(ByteBuf reply, int keyAt, int keyBytes, int valueAt, int length) {
+  boolean isRight(byte[] reply, int keyAt, int keyBytes, int valueAt, int length) {
     if (keyBytes != KEY_BYTES || length != valueBytes) {
       return false;
     }
     int digitsAt = keyAt + PREFIX_BYTES.length;
-    return reply.getLong(digitsAt) == reply.getLong(valueAt)
-        && reply.getShort(digitsAt + 8) == reply.getShort(valueAt + 8);
+    return Arrays.equals(reply, digitsAt, digitsAt + DIGITS, reply, valueAt, valueAt + DIGITS);
   }
 
   @Override

@@ -1,13 +1,19 @@
 package io.mooring.bench.load;
 
+import com.google.protobuf.CodedInputStream;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import java.io.IOException;
 
 /** Operations that read keys. Every key and value of a reply is checked. */
 final class Reads {
 
   private static final String RANGE = "/etcdserverpb.KV/Range";
 
+  private static final int KEY_VALUES = 2 << 3 | Protobuf.BYTES;
   private static final int COUNT = 4 << 3;
+  private static final int KEY = 1 << 3 | Protobuf.BYTES;
+  private static final int VALUE = 5 << 3 | Protobuf.BYTES;
 
   private Reads() {}
 
@@ -51,42 +57,52 @@ final class Reads {
       }
     }
 
+    /** Reads from an array: a {@link ByteBuf} checks its state for each byte. */
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
-      while (reply.isReadable()) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (tag == (2 << 3 | Protobuf.BYTES)) {
-          keyValue(reply, exchange);
-        } else if (tag == COUNT) {
-          exchange.memory = Protobuf.readVarint(reply);
-        } else {
-          Protobuf.skip(reply, tag);
+      int length = reply.readableBytes();
+      boolean shared = reply.hasArray();
+      byte[] bytes = shared ? reply.array() : ByteBufUtil.getBytes(reply);
+      int start = shared ? reply.arrayOffset() + reply.readerIndex() : 0;
+      CodedInputStream in = CodedInputStream.newInstance(bytes, start, length);
+      try {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+          switch (tag) {
+            case KEY_VALUES -> keyValue(in, bytes, start, exchange);
+            case COUNT -> exchange.memory = in.readInt64();
+            default -> in.skipField(tag);
+          }
         }
+      } catch (IOException e) {
+        exchange.wrong = "a reply does not decode";
       }
+      reply.skipBytes(length);
     }
 
-    private void keyValue(ByteBuf reply, Exchange exchange) {
-      int length = (int) Protobuf.readVarint(reply);
-      int end = reply.readerIndex() + length;
+    /** Checks one key-value. The stream reads the array from {@code start} on. */
+    private void keyValue(CodedInputStream in, byte[] bytes, int start, Exchange exchange)
+        throws IOException {
+      int length = in.readRawVarint32();
+      int end = in.getTotalBytesRead() + length;
       int keyAt = 0;
       int keyBytes = 0;
       int valueAt = 0;
       int valueBytes = 0;
-      while (reply.readerIndex() < end) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (tag == (1 << 3 | Protobuf.BYTES)) {
-          keyBytes = (int) Protobuf.readVarint(reply);
-          keyAt = reply.readerIndex();
-          reply.skipBytes(keyBytes);
-        } else if (tag == (5 << 3 | Protobuf.BYTES)) {
-          valueBytes = (int) Protobuf.readVarint(reply);
-          valueAt = reply.readerIndex();
-          reply.skipBytes(valueBytes);
+      while (in.getTotalBytesRead() < end) {
+        int tag = in.readRawVarint32();
+        if (tag == KEY) {
+          keyBytes = in.readRawVarint32();
+          keyAt = start + in.getTotalBytesRead();
+          in.skipRawBytes(keyBytes);
+        } else if (tag == VALUE) {
+          valueBytes = in.readRawVarint32();
+          valueAt = start + in.getTotalBytesRead();
+          in.skipRawBytes(valueBytes);
         } else {
-          Protobuf.skip(reply, tag);
+          in.skipField(tag);
         }
       }
-      if (space.isRight(reply, keyAt, keyBytes, valueAt, valueBytes)) {
+      if (space.isRight(bytes, keyAt, keyBytes, valueAt, valueBytes)) {
         exchange.found++;
       } else {
         exchange.wrong = "a key has the value of another";

@@ -1,0 +1,64 @@
+package io.mooring.bench.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.mvccpb.KeyValue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.Arrays;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The load generator checks each key-value of a reply, in buffers on and off the heap. */
+class ReadsTest {
+
+  private static final KeySpace SPACE = KeySpace.of(100, 20, 1);
+
+  private static KeyValue keyValue(int key, int value) {
+    return KeyValue.newBuilder()
+        .setKey(ByteString.copyFromUtf8("bench/%010d".formatted(key)))
+        .setModRevision(1_000_000)
+        .setValue(ByteString.copyFromUtf8("%010d0123456789".formatted(value)))
+        .setLease(-1)
+        .build();
+  }
+
+  private static byte[] reply(int lastValue) {
+    return RangeResponse.newBuilder()
+        .addKvs(keyValue(1, 1))
+        .addKvs(keyValue(2, lastValue))
+        .setMore(true)
+        .setCount(300)
+        .build()
+        .toByteArray();
+  }
+
+  /** Reads a reply that has other bytes before and behind it. */
+  private static Exchange read(byte[] reply, boolean direct) {
+    ByteBuf all = direct ? Unpooled.directBuffer() : Unpooled.buffer();
+    all.writeLong(-1).writeBytes(reply).writeLong(-1);
+    Exchange exchange = new Exchange(0);
+    new Reads.Range(SPACE, 2, false).read(all.slice(3, 5 + reply.length).skipBytes(5), exchange);
+    all.release();
+    return exchange;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRightReplyIsCounted(boolean direct) {
+    Exchange exchange = read(reply(2), direct);
+    assertThat(exchange.wrong).isNull();
+    assertThat(exchange.found).isEqualTo(2);
+    assertThat(exchange.memory).isEqualTo(300);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void wrongRepliesAreNoted(boolean direct) {
+    assertThat(read(reply(3), direct).wrong).isEqualTo("a key has the value of another");
+    assertThat(read(Arrays.copyOf(reply(2), 30), direct).wrong)
+        .isEqualTo("a reply does not decode");
+  }
+}
