@@ -38,7 +38,6 @@ final class CatchUpBench implements Workload {
   public void warmUp(Subject subject) throws IOException {
     String target = subject.target.name();
     long firstRevision = revision(subject);
-    warmUp.run(subject.target, watcher -> subject.put(options.warmUpSeconds(), watcher));
     progress.step(target + " gets its history");
     while (revision(subject) - firstRevision < options.behind()) {
       Recorder puts = subject.put(options.seconds(), Load.Progress.NONE);
@@ -46,8 +45,9 @@ final class CatchUpBench implements Workload {
         throw new IOException(target + " takes no puts: " + puts.failures().keySet());
       }
     }
+    // Without the watcher here, its code would be compiled during the rounds and count as its cost.
     try (HistoryWatch unused = watch(subject)) {
-      putRate(subject);
+      warmUp.run(subject.target, trend -> subject.put(options.warmUpSeconds(), trend));
     }
   }
 

@@ -62,7 +62,7 @@ final class WarmUp {
     }
   }
 
-  /** Returns what each target did a second, in steps of {@link #STEP_MS}, from its start. */
+  /** Returns what each target did a second during its warm-up, in steps of {@link #STEP_MS}. */
   Map<String, List<Double>> curves() {
     return curves;
   }

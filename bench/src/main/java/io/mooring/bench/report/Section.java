@@ -10,7 +10,7 @@ import java.util.Map;
  * @param description what the clients did, in a sentence or two
  * @param metrics the quantities shown as bars; the first one decides which target is best
  * @param details further quantities, for a table
- * @param warmUp completed requests a second by target, in steps of {@link #stepMs}, from the start
+ * @param warmUp completed requests a second by target, in steps of {@link #stepMs}
  * @param stepMs time between two points of the curves
  * @param warnings what makes these results less certain
  */
