@@ -62,7 +62,7 @@ final class Subject implements AutoCloseable {
       // Servers that the benchmark starts have no users.
       connector.logIn(target.endpoints().get(0));
     }
-    String version = awaitReady(target, connector);
+    String version = awaitReady(target, connector, READY_SECONDS);
     Subject subject = new Subject(target, version, connector, space, options);
     subject.fill();
     return subject;
@@ -158,7 +158,7 @@ final class Subject implements AutoCloseable {
 
   /** Waits until all members serve again after some were stopped, and connects the clients anew. */
   void awaitReturn() throws IOException {
-    awaitReady(target, connector);
+    awaitReady(target, connector, WRITE_SECONDS); // a member may have much to replay or receive
     reconnect(recipients());
   }
 
@@ -169,8 +169,9 @@ final class Subject implements AutoCloseable {
   }
 
   /** Waits until all members serve, and returns the version that the first one reports. */
-  static String awaitReady(Target target, Connector connector) throws IOException {
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_SECONDS);
+  private static String awaitReady(Target target, Connector connector, long seconds)
+      throws IOException {
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     List<String> versions = new ArrayList<>();
     while (versions.size() < target.endpoints().size()) {
       Endpoint next = target.endpoints().get(versions.size());
@@ -192,7 +193,8 @@ final class Subject implements AutoCloseable {
         }
       }
       if (System.nanoTime() - deadlineNs >= 0) {
-        throw new IOException(target.name() + " does not serve after " + READY_SECONDS + " s");
+        throw new IOException(
+            "%s does not serve at %s after %d s".formatted(target.name(), next, seconds));
       }
       pause(50);
     }
