@@ -130,8 +130,10 @@ final class Logging {
     Configuration config = context.getConfiguration();
     LoggerConfig root = config.getRootLogger();
     root.setLevel(level);
-    QUIET.forEach(
-        (logger, quiet) -> config.getLoggerConfig(logger).setLevel(debug ? level : quiet));
+    // Where Log4j has configured itself first, as in the demo, these loggers do not exist.
+    config
+        .getLoggers()
+        .forEach((logger, own) -> own.setLevel(debug ? level : QUIET.getOrDefault(logger, level)));
     if (debug) {
       root.removeFilter(root.getFilter());
     } else if (!root.hasFilter()) {

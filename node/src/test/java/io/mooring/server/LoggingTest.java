@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.LoggerContext;
+import org.apache.logging.log4j.core.config.DefaultConfiguration;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
 import org.apache.logging.log4j.message.ParameterizedMessage;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,15 @@ class LoggingTest {
             "ERROR Test shown",
             "DEBUG Test shown",
             "WARN  Test shown");
+  }
+
+  @Test
+  void theLevelsOfLibrariesNeverReachTheRootLogger() {
+    try (LoggerContext context = new LoggerContext("default")) {
+      context.start(new DefaultConfiguration());
+      Logging.setLevel(context, "WARN");
+      assertThat(context.getRootLogger().getLevel()).isEqualTo(Level.WARN);
+    }
   }
 
   @Test
