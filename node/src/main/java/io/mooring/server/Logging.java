@@ -130,7 +130,6 @@ final class Logging {
     Configuration config = context.getConfiguration();
     LoggerConfig root = config.getRootLogger();
     root.setLevel(level);
-    // Where Log4j has configured itself first, as in the demo, these loggers do not exist.
     config
         .getLoggers()
         .forEach((logger, own) -> own.setLevel(debug ? level : QUIET.getOrDefault(logger, level)));
@@ -160,8 +159,8 @@ final class Logging {
   /** Returns the stream that an output names; null for a file. */
   private static ConsoleAppender.@Nullable Target console(String output) {
     return switch (output) {
-      case "stderr", "/dev/stderr" -> ConsoleAppender.Target.SYSTEM_ERR;
-      case "stdout", "/dev/stdout" -> ConsoleAppender.Target.SYSTEM_OUT;
+      case "stderr" -> ConsoleAppender.Target.SYSTEM_ERR;
+      case "stdout" -> ConsoleAppender.Target.SYSTEM_OUT;
       default -> null;
     };
   }
@@ -262,7 +261,7 @@ final class Logging {
 
   /**
    * A configuration whose parts are made by this class. Log4j's own builder would make them by
-   * reflection, which takes twice as long.
+   * reflection, which slows every start.
    */
   private static final class FixedConfiguration extends AbstractConfiguration {
 

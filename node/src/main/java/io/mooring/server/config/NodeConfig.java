@@ -683,6 +683,9 @@ public record NodeConfig(
           case "" -> throw outputs.refuse("must be default, stderr, stdout or file paths");
           // systemd writes the standard error of a service to its journal.
           case "default", "stderr", "systemd/journal" -> places.add("stderr");
+          // Under systemd these are sockets, which cannot be opened as files.
+          case "/dev/stderr" -> places.add("stderr");
+          case "/dev/stdout" -> places.add("stdout");
           default -> places.add(place);
         }
       }

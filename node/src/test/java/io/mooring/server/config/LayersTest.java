@@ -64,6 +64,8 @@ class LayersTest {
     assertThat(read("--watch-progress-notify-interval=50ms").timing().progressNotifyNs())
         .isEqualTo(100_000_000L);
     assertThat(read("--log-outputs=systemd/journal").logs().outputs()).containsExactly("stderr");
+    assertThat(read("--log-outputs=/dev/stderr,/dev/stdout,stdout").logs().outputs())
+        .containsExactly("stderr", "stdout");
     assertThat(read("--log-outputs=systemd/journal,default").logs().outputs())
         .containsExactly("stderr");
   }
