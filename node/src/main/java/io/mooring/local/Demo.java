@@ -58,17 +58,23 @@ public final class Demo implements AutoCloseable {
       PrintStream out) {
     ClusterArguments arguments = ClusterArguments.parse("demo", words, engines);
     TemporaryDirectory directory = temporary();
-    Demo demo =
-        new Demo(
-            directory,
-            new LocalCluster(
-                directory.path(),
-                arguments.engineOfEachMember(defaultEngine),
-                arguments.portOffsetOrDefault(),
-                Stream.concat(Stream.of("--log-level=error"), arguments.flags().stream())
-                    .toList()));
+    LocalCluster cluster =
+        new LocalCluster(
+            directory.path(),
+            arguments.engineOfEachMember(defaultEngine),
+            arguments.portOffsetOrDefault(),
+            Stream.concat(Stream.of("--log-level=error"), arguments.flags().stream()).toList());
+    List<NodeConfig> configs;
     try {
-      demo.run(engines, log, out);
+      configs = cluster.members().stream().map(member -> config(cluster, member, engines)).toList();
+      configs.forEach(log); // before Vert.x exists, which would let Log4j configure itself
+    } catch (RuntimeException e) {
+      delete(directory);
+      throw e;
+    }
+    Demo demo = new Demo(directory, cluster);
+    try {
+      demo.run(configs, out);
       return demo;
     } catch (RuntimeException e) {
       demo.close();
@@ -87,10 +93,7 @@ public final class Demo implements AutoCloseable {
     delete(directory);
   }
 
-  private void run(Set<String> engines, Consumer<NodeConfig> log, PrintStream out) {
-    List<NodeConfig> configs =
-        cluster.members().stream().map(member -> config(member, engines)).toList();
-    configs.forEach(log);
+  private void run(List<NodeConfig> configs, PrintStream out) {
     List<CompletableFuture<Boolean>> starting =
         configs.stream()
             .map(config -> CompletableFuture.supplyAsync(() -> start(config), Demo::thread))
@@ -108,7 +111,7 @@ public final class Demo implements AutoCloseable {
     out.println("Ctrl-C ends it, and nothing is left behind.");
   }
 
-  private NodeConfig config(LocalMember member, Set<String> engines) {
+  private static NodeConfig config(LocalCluster cluster, LocalMember member, Set<String> engines) {
     CommandLineParser.Parsed parsed =
         CommandLineParser.parse(cluster.arguments(member).toArray(new String[0]));
     return NodeConfig.read(Settings.resolve(parsed.flags(), Map.of()), engines);
