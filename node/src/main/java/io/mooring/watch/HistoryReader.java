@@ -137,9 +137,7 @@ final class HistoryReader {
 
   private void endRevision() {
     if (!current.isEmpty()) {
-      List<ChangeEvent> events =
-          current.size() == 1 ? List.of(current.get(0)) : List.copyOf(current);
-      revisions.add(new RevisionEvents(currentRevision, events));
+      revisions.add(new RevisionEvents(currentRevision, List.copyOf(current)));
       current.clear();
     }
   }
