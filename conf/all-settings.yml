@@ -122,7 +122,7 @@
 #snapshot-send-rate-bytes: 67108864
 
 # percentage of leases (above 1000) that run out together before expiry is held; 0: never
-#lease-expiry-guard: 15
+#lease-expiry-guard: 0
 
 # the same for the keys under a prefix: /pay/=30, or /services/*=50 for each directory
 #lease-expiry-guard-prefixes:

@@ -189,7 +189,7 @@ public final class FlagCatalogue {
     honoured(
         "lease-expiry-guard",
         Kind.NUMBER,
-        "15",
+        "0",
         "percentage of leases (above 1000) that run out together before expiry is held; 0: never");
     honoured(
         "lease-expiry-guard-prefixes",

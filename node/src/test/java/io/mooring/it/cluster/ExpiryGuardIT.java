@@ -34,7 +34,7 @@ class ExpiryGuardIT {
   @Test
   @Covers({"P17", "P18"})
   void lateInstancesKeepTheirLeasesAndTheDeadOneLosesIt() {
-    List<Program> programs = Program.mixed();
+    List<Program> programs = Program.mixed("--lease-expiry-guard=15");
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
       int leaderPort = cluster.clientPorts().get(leader);
