@@ -315,17 +315,21 @@ public record NodeConfig(
   }
 
   /**
-   * How the log uses the disk.
+   * How the member uses the disk.
    *
    * @param walDir directory of the log; null for one inside the data directory
    * @param syncs whether a write waits until the disk has it; without this, a power failure loses
    *     writes that were answered
+   * @param engineGiven whether a setting names the engine; otherwise a data directory keeps its own
    */
-  public record Disk(@Nullable Path walDir, boolean syncs) {
+  public record Disk(@Nullable Path walDir, boolean syncs, boolean engineGiven) {
 
     private static Disk read(Settings settings) {
       Setting walDir = settings.get("wal-dir");
-      return new Disk(walDir.path(walDir.value()), !settings.get("unsafe-no-fsync").isTrue());
+      return new Disk(
+          walDir.path(walDir.value()),
+          !settings.get("unsafe-no-fsync").isTrue(),
+          settings.isSet("storage-engine"));
     }
   }
 
