@@ -8,6 +8,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
+import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.client.MemberClient.RefusedException;
 import io.mooring.eventloop.VertxLoop;
@@ -84,7 +85,7 @@ public final class MemberConnection implements AutoCloseable {
     tls = secure ? tls(options) : null;
     members =
         urls.stream()
-            .map(url -> SocketAddress.inetSocketAddress(url.getPort(), url.getHost()))
+            .map(url -> SocketAddress.inetSocketAddress(MemberUrl.port(url), MemberUrl.host(url)))
             .toList();
     address = members.get(0);
     client = newClient();
@@ -290,7 +291,7 @@ public final class MemberConnection implements AutoCloseable {
   private static URI endpoint(String text) {
     try {
       URI url = URI.create(text.contains("://") ? text : "http://" + text);
-      if (url.getHost() != null && url.getPort() > 0) {
+      if (!MemberUrl.host(url).isEmpty() && MemberUrl.port(url) > 0) {
         return url;
       }
     } catch (IllegalArgumentException e) {

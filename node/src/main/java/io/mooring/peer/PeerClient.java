@@ -116,7 +116,7 @@ final class PeerClient {
   private static SocketAddress address(URI url) {
     String path = MemberUrl.socketPath(url);
     return path == null
-        ? SocketAddress.inetSocketAddress(url.getPort(), url.getHost())
+        ? SocketAddress.inetSocketAddress(MemberUrl.port(url), MemberUrl.host(url))
         : SocketAddress.domainSocketAddress(path);
   }
 

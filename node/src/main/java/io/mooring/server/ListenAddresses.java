@@ -26,7 +26,7 @@ final class ListenAddresses {
   static SocketAddress of(URI url) {
     String path = MemberUrl.socketPath(url);
     return path == null
-        ? SocketAddress.inetSocketAddress(url.getPort(), host(url))
+        ? SocketAddress.inetSocketAddress(MemberUrl.port(url), MemberUrl.host(url))
         : SocketAddress.domainSocketAddress(path);
   }
 
@@ -48,12 +48,6 @@ final class ListenAddresses {
     }
   }
 
-  /** Returns the host to bind; an IPv6 address has no brackets there. */
-  private static String host(URI url) {
-    String host = url.getHost();
-    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
-  }
-
   private static void check(String flag, List<URI> urls, List<ServerSocket> held) {
     for (URI url : urls) {
       String path = MemberUrl.socketPath(url);
@@ -65,8 +59,8 @@ final class ListenAddresses {
         ServerSocket socket = new ServerSocket();
         held.add(socket);
         socket.setReuseAddress(true);
-        InetSocketAddress address = new InetSocketAddress(host(url), url.getPort());
-        if (url.getPort() != 0
+        InetSocketAddress address = new InetSocketAddress(MemberUrl.host(url), MemberUrl.port(url));
+        if (address.getPort() != 0
             && held.stream().anyMatch(own -> address.equals(own.getLocalSocketAddress()))) {
           throw new IOException("another URL has this address; http and https need two ports");
         }

@@ -48,14 +48,14 @@ final class PeerUrls {
   private static Set<String> resolved(Collection<URI> urls) {
     Set<String> all = new TreeSet<>();
     for (URI url : urls) {
-      String host = url.getHost();
+      String host = MemberUrl.host(url);
       if (MemberUrl.socketPath(url) != null) {
         all.add(url.toString());
         continue;
       }
       try {
         String address = InetAddress.getByName(host).getHostAddress();
-        all.add(url.getScheme() + "://" + address + ":" + url.getPort());
+        all.add(url.getScheme() + "://" + address + ":" + MemberUrl.port(url));
       } catch (UnknownHostException e) {
         all.add(url.toString()); // equal only to the same text
       }

@@ -1,5 +1,6 @@
 package io.mooring.server;
 
+import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.server.config.NodeConfig;
 import io.vertx.core.VertxException;
@@ -76,8 +77,9 @@ final class SrvDiscovery {
   /** Whether two URLs lead to the same port of the same machine. */
   private static boolean isSame(URI a, URI b) {
     return a.getScheme().equals(b.getScheme())
-        && a.getPort() == b.getPort()
-        && (a.getHost().equalsIgnoreCase(b.getHost()) || sameAddress(a.getHost(), b.getHost()));
+        && MemberUrl.port(a) == MemberUrl.port(b)
+        && (MemberUrl.host(a).equalsIgnoreCase(MemberUrl.host(b))
+            || sameAddress(MemberUrl.host(a), MemberUrl.host(b)));
   }
 
   private static boolean sameAddress(String a, String b) {

@@ -1,7 +1,7 @@
 package io.mooring.bench.client;
 
-import java.net.URI;
-import org.jspecify.annotations.Nullable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The address of a server.
@@ -14,25 +14,22 @@ public record Endpoint(String host, int port, boolean tls) {
 
   private static final int DEFAULT_PORT = 2379;
 
+  /** Scheme, host, port. {@code java.net.URI} finds no host in a name such as {@code kv_1}. */
+  private static final Pattern FORM =
+      Pattern.compile("(?:(https?)://)?([\\w.-]+|\\[[\\w:.%]+])(?::(\\d{1,5}))?(?:/(?!/).*)?");
+
   /**
    * Reads {@code host}, {@code host:port} or {@code http[s]://host:port}.
    *
    * @throws IllegalArgumentException names what is wrong
    */
   public static Endpoint parse(String text) {
-    URI uri;
-    try {
-      uri = URI.create(text.contains("://") ? text : "http://" + text);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("not an address: " + text, e);
-    }
-    @Nullable String scheme = uri.getScheme();
-    @Nullable String host = uri.getHost();
-    if (host == null || !("http".equals(scheme) || "https".equals(scheme))) {
+    Matcher url = FORM.matcher(text);
+    if (!url.matches()) {
       throw new IllegalArgumentException("not an address like http://127.0.0.1:2379: " + text);
     }
-    int port = uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort();
-    return new Endpoint(host, port, "https".equals(scheme));
+    int port = url.group(3) == null ? DEFAULT_PORT : Integer.parseInt(url.group(3));
+    return new Endpoint(url.group(2), port, "https".equals(url.group(1)));
   }
 
   @Override

@@ -106,10 +106,7 @@ record Setting(Flag flag, String value, Source source, String origin) {
       if (MemberUrl.socketPath(url) != null) {
         continue;
       }
-      String host = url.getHost();
-      // URI accepts a host of digits and dots only when it is an IPv4 address.
-      boolean address = host.startsWith("[") || host.matches("[0-9.]+");
-      if (!host.equals("localhost") && !address) {
+      if (!MemberUrl.host(url).equals("localhost") && !MemberUrl.hasIpAddress(url)) {
         throw refuse("host must be an IP address or localhost");
       }
     }

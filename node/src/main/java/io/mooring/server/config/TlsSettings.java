@@ -59,8 +59,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     return Stream.of(urls)
         .flatMap(List::stream)
         // Clients take localhost for the name of a Unix socket.
-        .map(url -> MemberUrl.socketPath(url) == null ? url.getHost() : "localhost")
-        .map(host -> host.replaceAll("[\\[\\]]", ""))
+        .map(url -> MemberUrl.socketPath(url) == null ? MemberUrl.host(url) : "localhost")
         .distinct()
         .toList();
   }
