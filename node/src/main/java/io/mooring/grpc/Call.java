@@ -261,6 +261,9 @@ public abstract class Call<Q extends MessageLite> {
 
   private void close(GrpcStatus status) {
     closed = true;
+    if (status != GrpcStatus.OK) {
+      context.abandon();
+    }
     if (deadlineTimer != null) {
       deadlineTimer.cancel();
     }

@@ -24,11 +24,12 @@ public interface Consensus {
   Future<Outcome> propose(Loop loop, Command command, long deadlineNs);
 
   /**
-   * Proposes a command and measures its stages.
+   * Proposes the command of a client, and measures its stages. If the client abandons it before it
+   * has left this member, it is dropped, and the future fails with "request canceled".
    *
-   * @param times readable once the future has completed
+   * @param write its times are readable once the future has completed
    */
-  default Future<Outcome> propose(Loop loop, Command command, long deadlineNs, WriteTimes times) {
+  default Future<Outcome> propose(Loop loop, Command command, long deadlineNs, ClientWrite write) {
     return propose(loop, command, deadlineNs);
   }
 

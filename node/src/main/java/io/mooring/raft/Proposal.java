@@ -32,24 +32,39 @@ record Proposal(
    * @param reply completes with the outcome
    * @param beganNs arrival, on the raft loop's clock
    * @param deadlineNs on the same clock
-   * @param times set as the write proceeds; null if its caller does not measure it
+   * @param write null for a command of the member itself
    */
-  record Waiting(Reply<Outcome> reply, long beganNs, long deadlineNs, @Nullable WriteTimes times) {
+  record Waiting(Reply<Outcome> reply, long beganNs, long deadlineNs, @Nullable ClientWrite write) {
+
+    /**
+     * The call of a write that has waited for less is not asked whether it is still open. Nearly
+     * all writes are that prompt, and the answer is in the cache of another core.
+     */
+    private static final long PROMPT_NS = 1_000_000;
 
     void proposed(long nowNs) {
-      if (times != null) {
-        times.proposed(nowNs - beganNs);
+      if (write != null) {
+        write.proposed(nowNs - beganNs);
       }
     }
 
     void committed(long nowNs, long logWriteNs) {
-      if (times != null) {
-        times.committed(nowNs - beganNs, logWriteNs);
+      if (write != null) {
+        write.committed(nowNs - beganNs, logWriteNs);
       }
     }
 
     boolean isExpired(long nowNs) {
       return nowNs - deadlineNs >= 0;
+    }
+
+    boolean isAbandoned() {
+      return write != null && write.isAbandoned();
+    }
+
+    /** Whether the write may no longer be proposed, because its call has closed. */
+    boolean hasEnded(long nowNs) {
+      return isExpired(nowNs) || (nowNs - beganNs >= PROMPT_NS && isAbandoned());
     }
   }
 }

@@ -40,7 +40,7 @@ final class ProposalInbox {
    * size.
    *
    * @param remainingNs until the caller's deadline
-   * @param times for the stages of the write; null if nothing reads them
+   * @param write null for a command of the member itself
    * @param applyGap entries that are committed and not applied here
    * @return null when the write was enqueued; the reply completes later
    */
@@ -48,7 +48,7 @@ final class ProposalInbox {
       Command command,
       long remainingNs,
       Reply<Outcome> reply,
-      @Nullable WriteTimes times,
+      @Nullable ClientWrite write,
       long applyGap) {
     boolean isPrivileged = isPrivileged(command);
     if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
@@ -64,13 +64,13 @@ final class ProposalInbox {
     }
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
     MembershipChange change = MembershipChange.of(command);
-    // As in etcd, a change of members waits until the client's deadline, however late that is.
+    // As in etcd, a change of members waits for as long as its client does.
     long timeoutNs =
         change != null || command.hasUpdateMember()
             ? remainingNs
             : Math.min(remainingNs, config.requestTimeoutNs());
     long nowNs = loop.nowNs();
-    Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, times);
+    Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
     if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting))) {
       waitingBytes.addAndGet(-bytes);

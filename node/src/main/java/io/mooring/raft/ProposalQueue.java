@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * dropped. The queue is bounded in number, and in bytes: once for the held writes, and once for
  * those that this member has sent to a leader.
  *
+ * <p><b>A held write ends with its call</b>, by deadline, cancellation or a closed connection. A
+ * client that has given up must not find its write applied hours later, when a quorum is back.
+ *
  * <p><b>Lost writes.</b> When a leader fails or gives up its leadership, some writes that it was to
  * order are lost: on the network, in the leader, or in its log. Their callers need not wait for a
  * timeout, because the log shows which ones are lost for certain. Only the leader of term {@code t}
@@ -130,7 +133,7 @@ final class ProposalQueue {
 
   /**
    * Proposes the held writes, or sends them to the leader. While there is no leader, or leadership
-   * is being transferred, they stay held until their deadline.
+   * is being transferred, they stay held until their calls close.
    */
   void propose(Raft raft, long nowNs) {
     if (!changesPaused) {
@@ -138,8 +141,11 @@ final class ProposalQueue {
     }
     SoftState soft = raft.softState();
     while (!held.isEmpty() && !paused) {
-      List<byte[]> entries = nextEntries(soft.role() == Role.Kind.LEADER);
+      List<byte[]> entries = nextEntries(soft.role() == Role.Kind.LEADER, nowNs);
       if (entries.isEmpty()) {
+        if (dropEnded(held, nowNs)) {
+          continue;
+        }
         return;
       }
       Proposed proposed = raft.propose(sequence + 1, entries);
@@ -147,7 +153,10 @@ final class ProposalQueue {
         addToLog(removeFirst(held), soft.term(), nowNs);
       }
       Refusal refusal = proposed.refusal();
-      if (refusal == null || isTemporary(refusal)) {
+      if (refusal == null) {
+        continue; // with the writes after one that has ended, if there is any
+      }
+      if (isTemporary(refusal)) {
         return;
       }
       // Only the first of the rest was refused, but a full log refuses all that follow, too.
@@ -158,16 +167,17 @@ final class ProposalQueue {
   }
 
   /**
-   * Numbers the held writes and returns their entries. A leader has the bytes in its log, which is
-   * bounded. Another member keeps them only for this queue, and therefore sends no more than a
-   * limited number of bytes before some of them are committed.
+   * Numbers the held writes and returns their entries, up to one whose call has closed. A leader
+   * has the bytes in its log, which is bounded. Another member keeps them only for this queue, and
+   * therefore sends no more than a limited number of bytes before some of them are committed.
    */
-  private List<byte[]> nextEntries(boolean leads) {
+  private List<byte[]> nextEntries(boolean leads, long nowNs) {
     List<byte[]> entries = new ArrayList<>(held.size());
     long bytes = inLogBytes;
     for (Proposal proposal : held) {
       bytes += proposal.entry().length;
-      if (!leads && bytes > config.maxWaitingBytes() && !proposal.privileged()) {
+      boolean fits = leads || bytes <= config.maxWaitingBytes() || proposal.privileged();
+      if (!fits || proposal.waiting().hasEnded(nowNs)) {
         break;
       }
       CommandEntry.setSequence(proposal.entry(), sequence + entries.size() + 1);
@@ -176,8 +186,17 @@ final class ProposalQueue {
     return entries;
   }
 
+  /** If the call of the first write has closed, fails all such writes; returns whether it did. */
+  private boolean dropEnded(ArrayDeque<Proposal> from, long nowNs) {
+    return from.getFirst().waiting().hasEnded(nowNs)
+        && from.removeIf(proposal -> endHeld(proposal, nowNs, beganNs -> EtcdError.TIMEOUT));
+  }
+
   private void proposeChanges(Raft raft, long nowNs) {
     while (!heldChanges.isEmpty()) {
+      if (dropEnded(heldChanges, nowNs)) {
+        continue;
+      }
       Proposal first = heldChanges.getFirst();
       CommandEntry.setSequence(first.entry(), sequence + 1);
       MembershipChange change = Check.present(first.change(), "not a change of members");
@@ -329,7 +348,7 @@ final class ProposalQueue {
   }
 
   /**
-   * Fails the writes whose deadline has passed.
+   * Fails the writes whose deadline has passed, and the held ones that were abandoned.
    *
    * @param hasLeader whether a leader is known
    * @param reason the error for a write that may have been proposed, by the time of its arrival
@@ -339,8 +358,8 @@ final class ProposalQueue {
     // deadline, which tells the client that nothing was written.
     LongFunction<EtcdError> heldReason =
         hasLeader ? reason : beganNs -> EtcdError.DEADLINE_EXCEEDED;
-    held.removeIf(proposal -> expireHeld(proposal, nowNs, heldReason));
-    heldChanges.removeIf(proposal -> expireHeld(proposal, nowNs, heldReason));
+    held.removeIf(proposal -> endHeld(proposal, nowNs, heldReason));
+    heldChanges.removeIf(proposal -> endHeld(proposal, nowNs, heldReason));
     ObjectIterator<Long2ObjectMap.Entry<InLog>> waiting =
         inLog.long2ObjectEntrySet().fastIterator();
     while (waiting.hasNext()) {
@@ -353,10 +372,16 @@ final class ProposalQueue {
     applying.removeIf(entry -> expire(entry.waiting, nowNs, reason));
   }
 
-  private boolean expireHeld(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
-    boolean expired = expire(proposal.waiting(), nowNs, reason);
-    heldBytes -= expired ? proposal.entry().length : 0;
-    return expired;
+  /** Fails a held write if its call has closed; returns whether it did. */
+  private boolean endHeld(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
+    if (!expire(proposal.waiting(), nowNs, reason)) {
+      if (!proposal.waiting().isAbandoned()) {
+        return false;
+      }
+      refuse(proposal, EtcdError.REQUEST_CANCELED.exception());
+    }
+    heldBytes -= proposal.entry().length;
+    return true;
   }
 
   /** Fails a write if its deadline has passed; returns whether it did. */

@@ -205,18 +205,18 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   @Override
-  public Future<Outcome> propose(Loop caller, Command command, long deadlineNs, WriteTimes times) {
-    return offer(caller, command, deadlineNs, times);
+  public Future<Outcome> propose(Loop caller, Command command, long deadlineNs, ClientWrite write) {
+    return offer(caller, command, deadlineNs, write);
   }
 
   private Future<Outcome> offer(
-      Loop caller, Command command, long deadlineNs, @Nullable WriteTimes times) {
+      Loop caller, Command command, long deadlineNs, @Nullable ClientWrite write) {
     Reply<Outcome> reply = Reply.on(caller);
     EtcdError refusal =
         stopRequested
             ? EtcdError.STOPPED
             : proposalInbox.offer(
-                command, remainingNs(caller, deadlineNs), reply, times, applyGap());
+                command, remainingNs(caller, deadlineNs), reply, write, applyGap());
     if (refusal != null) {
       reply.promise().fail(refusal.exception());
     }

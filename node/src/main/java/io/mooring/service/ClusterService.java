@@ -196,7 +196,9 @@ public final class ClusterService {
                     context.deadlineNs(),
                     () -> promoteHere(context, request),
                     (leader, leaderId, timeoutNs) ->
-                        leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
+                        context.isAbandoned() // while the router waited for a leader
+                            ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
+                            : leader.promote(context.loop(), leaderId, caller, request, timeoutNs)))
         .map(response -> proposer.reply(response, 0));
   }
 

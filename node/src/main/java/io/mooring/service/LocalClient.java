@@ -165,14 +165,14 @@ public final class LocalClient {
     }
 
     /**
-     * Returns the context of the next request. It has no deadline, because the outcome matters even
-     * if the client has given up by then: a key may have to be removed again.
+     * Returns the context of the next request. It has no deadline, because the outcome of a write
+     * that has left this member matters even if the client has given up by then: a key may have to
+     * be removed again.
      */
     CallContext context() {
       Credentials credentials =
           caller.user().isEmpty() ? call.credentials() : Credentials.of(callerNow());
-      return new CallContext(
-          call.loop(), CallContext.NO_DEADLINE, credentials, call.requireLeader());
+      return call.subrequest(credentials);
     }
 
     private Caller callerNow() {

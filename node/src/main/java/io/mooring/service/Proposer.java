@@ -5,11 +5,10 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
 import io.mooring.error.EtcdError;
 import io.mooring.error.WireError;
-import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.mvcc.TxnShape;
+import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
-import io.mooring.raft.WriteTimes;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
@@ -84,33 +83,39 @@ public final class Proposer {
   }
 
   private Future<Outcome> submit(CallContext context, Command built) {
-    WireError refusal = refuse(built);
+    // The call may have closed while a token was checked, or an earlier request of it was served.
+    WireError refusal = context.isAbandoned() ? EtcdError.REQUEST_CANCELED : refuse(built);
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
     stats.proposalsBegun.increment();
-    Write write = new Write(context.loop(), built);
+    Write write = new Write(context, built);
     return consensus.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
   }
 
   /** A write under way: measures it, and turns its result into that of the request. */
-  private final class Write extends WriteTimes
+  private final class Write extends ClientWrite
       implements Function<AsyncResult<Outcome>, Future<Outcome>> {
 
-    private final Loop loop;
+    private final CallContext call;
     private final Command command;
     private final long beganNs;
 
-    Write(Loop loop, Command command) {
-      this.loop = loop;
+    Write(CallContext call, Command command) {
+      this.call = call;
       this.command = command;
-      this.beganNs = loop.nowNs();
+      this.beganNs = call.loop().nowNs();
+    }
+
+    @Override
+    protected boolean isAbandoned() {
+      return call.isAbandoned();
     }
 
     @Override
     public Future<Outcome> apply(AsyncResult<Outcome> result) {
       boolean success = result.succeeded() && result.result().refusal() == null;
-      long tookNs = loop.nowNs() - beganNs;
+      long tookNs = call.loop().nowNs() - beganNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
       stats.slow.write(command, tookNs, this, result);
       return outcomeOf(result);

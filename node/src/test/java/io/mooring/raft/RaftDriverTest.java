@@ -7,6 +7,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.error.EtcdError;
 import io.mooring.error.EtcdException;
+import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -152,6 +153,41 @@ class RaftDriverTest {
     Future<Outcome> put = h.put("a");
     h.scheduler.advance(8 * RaftFixture.SECOND_NS);
     assertThat(error(put)).isEqualTo(EtcdError.DEADLINE_EXCEEDED);
+  }
+
+  /** The leader arrives between two checks of the deadlines. */
+  @Test
+  @Covers("P7")
+  void aHeldWriteWhoseCallHasClosedIsNotProposed() {
+    h.members = Configuration.of(33, 44);
+    h.start();
+    long nowNs = h.scheduler.nowNs();
+    Future<Outcome> open = h.put("open");
+    Future<Outcome> expired = h.put("expired", nowNs + 5_000_000);
+    Future<Outcome> abandoned =
+        h.driver.propose(
+            h.client,
+            RaftFixture.command("abandoned"),
+            Long.MAX_VALUE,
+            new ClientWrite() {
+              @Override
+              protected boolean isAbandoned() {
+                return h.scheduler.nowNs() > nowNs;
+              }
+            });
+    Future<Outcome> last = h.put("last");
+    h.scheduler.advance(10_000_000);
+    h.driver.received(List.of(new Message.Heartbeat(33, RaftFixture.MEMBER, 1, 0, 0)), 0);
+    h.scheduler.runReady();
+
+    assertThat(error(expired)).isEqualTo(EtcdError.TIMEOUT);
+    assertThat(error(abandoned)).isEqualTo(EtcdError.REQUEST_CANCELED);
+    assertThat(List.of(open, last)).noneMatch(Future::isComplete);
+    assertThat(h.sent)
+        .filteredOn(Message.Propose.class::isInstance)
+        .flatExtracting(message -> ((Message.Propose) message).payloads())
+        .extracting(sent -> CommandCodec.decode(sent.data()).getPut().getValue().toStringUtf8())
+        .containsExactly("open", "last");
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
+import io.mooring.raft.core.Message;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
 import io.mooring.sim.ConfigBuilder;
@@ -47,6 +48,7 @@ final class RaftFixture {
   FakeMachine machine;
   RaftDriver driver;
   private long storedTerm;
+  final List<Message> sent = new ArrayList<>();
   final List<Throwable> fatal = new ArrayList<>();
   private final List<SimLoop> memberLoops = new ArrayList<>();
 
@@ -89,7 +91,7 @@ final class RaftFixture {
             config,
             raftLoop,
             new Recovery(new LogWriter(raftLoop, logLoop, log), machine.view(), members),
-            RaftTransport.NOBODY,
+            sent::addAll,
             SnapshotTransport.NONE,
             (where, cause) -> fatal.add(cause));
     return driver.start(client, machine.listener(driver));

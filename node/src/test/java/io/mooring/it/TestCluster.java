@@ -1,0 +1,191 @@
+package io.mooring.it;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.etcdserverpb.MemberAddRequest;
+import io.mooring.api.etcdserverpb.MemberAddResponse;
+import io.mooring.api.etcdserverpb.MemberListRequest;
+import io.mooring.api.etcdserverpb.MemberListResponse;
+import io.mooring.api.etcdserverpb.MemberRemoveRequest;
+import io.mooring.api.etcdserverpb.MemberRemoveResponse;
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.etcdserverpb.StatusRequest;
+import io.mooring.api.etcdserverpb.StatusResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Several {@link TestNode}s, known by their names, that can stop, return and join. */
+final class TestCluster implements AutoCloseable {
+
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  private final Path directory;
+  private final Map<String, String> peerUrls = new ConcurrentHashMap<>();
+  private final Map<String, TestNode> nodes = new ConcurrentHashMap<>();
+  private final Map<String, RawClient> clients = new ConcurrentHashMap<>();
+
+  TestCluster(Path directory) {
+    this.directory = directory;
+  }
+
+  static void until(Callable<Boolean> condition) {
+    await().atMost(LIMIT).pollInSameThread().pollInterval(Duration.ofMillis(20)).until(condition);
+  }
+
+  /** Starts a new cluster. */
+  void found(String... names) {
+    Stream.of(names)
+        .map(
+            name ->
+                CompletableFuture.runAsync(
+                    () -> start(name, initialCluster(names)), task -> new Thread(task).start()))
+        .toList()
+        .forEach(started -> started.orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS).join());
+  }
+
+  /** Adds a member through the first of the present ones, and starts it. */
+  void join(String name, boolean learner, String... present) {
+    add(name, learner, present[0]);
+    String[] all = Stream.concat(Stream.of(present), Stream.of(name)).toArray(String[]::new);
+    start(name, initialCluster(all), "--initial-cluster-state=existing");
+  }
+
+  /** Adds a member without starting it. */
+  void add(String name, boolean learner, String through) {
+    MemberAddRequest add =
+        MemberAddRequest.newBuilder().addPeerURLs(peerUrl(name)).setIsLearner(learner).build();
+    client(through)
+        .call("etcdserverpb.Cluster/MemberAdd", add, MemberAddResponse.getDefaultInstance())
+        .value();
+  }
+
+  /** Starts a member, and returns when it serves. */
+  void start(String name, String... more) {
+    List<String> flags =
+        new ArrayList<>(
+            List.of(
+                "--name=" + name,
+                "--listen-peer-urls=" + peerUrl(name),
+                "--initial-advertise-peer-urls=" + peerUrl(name),
+                "--heartbeat-interval=50",
+                "--election-timeout=500",
+                "--strict-reconfig-check=false"));
+    flags.addAll(List.of(more));
+    TestNode node = TestNode.start(directory.resolve(name), "memory", flags.toArray(String[]::new));
+    nodes.put(name, node);
+    clients.put(name, new RawClient(node.clientPort()));
+  }
+
+  void stop(String name) {
+    Objects.requireNonNull(clients.remove(name)).close();
+    Objects.requireNonNull(nodes.remove(name)).close();
+  }
+
+  private String initialCluster(String... names) {
+    return Stream.of(names)
+        .map(name -> name + "=" + peerUrl(name))
+        .collect(Collectors.joining(",", "--initial-cluster=", ""));
+  }
+
+  private String peerUrl(String name) {
+    return peerUrls.computeIfAbsent(name, first -> "http://127.0.0.1:" + Tools.freePort());
+  }
+
+  int clientPort(String name) {
+    return Objects.requireNonNull(nodes.get(name)).clientPort();
+  }
+
+  RawClient client(String name) {
+    return Objects.requireNonNull(clients.get(name));
+  }
+
+  StatusResponse status(String name) {
+    return client(name)
+        .call(
+            "etcdserverpb.Maintenance/Status",
+            StatusRequest.getDefaultInstance(),
+            StatusResponse.getDefaultInstance())
+        .value();
+  }
+
+  long id(String name) {
+    return status(name).getHeader().getMemberId();
+  }
+
+  /** Makes one of two members the leader. */
+  void lead(String name, String other) {
+    MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(id(name)).build();
+    until(
+        () -> {
+          client(other)
+              .call(
+                  "etcdserverpb.Maintenance/MoveLeader",
+                  move,
+                  MoveLeaderResponse.getDefaultInstance());
+          return status(name).getLeader() == id(name);
+        });
+  }
+
+  void remove(long memberId, String through) {
+    client(through)
+        .call(
+            "etcdserverpb.Cluster/MemberRemove",
+            MemberRemoveRequest.newBuilder().setID(memberId).build(),
+            MemberRemoveResponse.getDefaultInstance())
+        .value();
+  }
+
+  /** The members as one of them has applied them. */
+  List<Member> members(String name) {
+    return client(name)
+        .call(
+            "etcdserverpb.Cluster/MemberList",
+            MemberListRequest.getDefaultInstance(),
+            MemberListResponse.getDefaultInstance())
+        .value()
+        .getMembersList();
+  }
+
+  /** Writes a key, and repeats that while leaders change. */
+  void put(String name, String key) {
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    until(
+        () -> client(name).call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).ok());
+  }
+
+  /** All keys that a member has applied. */
+  List<String> keys(String name) {
+    ByteString zero = ByteString.copyFrom(new byte[1]);
+    RangeRequest all =
+        RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).setSerializable(true).build();
+    return client(name)
+        .call("etcdserverpb.KV/Range", all, RangeResponse.getDefaultInstance())
+        .value()
+        .getKvsList()
+        .stream()
+        .map(kv -> kv.getKey().toStringUtf8())
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(nodes.keySet()).forEach(this::stop);
+  }
+}
