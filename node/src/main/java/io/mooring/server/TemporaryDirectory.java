@@ -96,7 +96,7 @@ public final class TemporaryDirectory implements AutoCloseable {
   }
 
   /** Deletes a directory and its content. */
-  static void delete(Path directory) throws IOException {
+  public static void delete(Path directory) throws IOException {
     List<Path> all;
     try (Stream<Path> below = Files.walk(directory)) {
       all = below.sorted(Comparator.reverseOrder()).toList();

@@ -99,9 +99,9 @@ class EtcdctlIT {
     int port = Tools.freePort();
     Path data = temp.resolve("data");
     String[] flags = {"--storage-engine", ENGINE};
-    ServerProcess first = ServerProcess.mooring(data, port, flags);
     Etcdctl etcdctl = new Etcdctl(port);
-    try (Running watch = etcdctl.start(List.of("watch", "--prefix", "k", "--rev", "1"))) {
+    try (ServerProcess first = ServerProcess.mooring(data, port, flags);
+        Running watch = etcdctl.start(List.of("watch", "--prefix", "k", "--rev", "1"))) {
       assertThat(etcdctl.run("put", "k1", "before").text()).isEqualTo("OK");
       awaitLines(watch, 3);
       first.kill9();
@@ -113,8 +113,6 @@ class EtcdctlIT {
             .containsExactly("PUT", "k1", "before", "PUT", "k2", "after", "DELETE", "k1", "");
         assertThat(second.isAlive()).isTrue();
       }
-    } finally {
-      first.close();
     }
   }
 

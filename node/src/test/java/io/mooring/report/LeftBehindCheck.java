@@ -1,5 +1,6 @@
 package io.mooring.report;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.server.TemporaryDirectory;
@@ -8,6 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -22,7 +25,10 @@ import org.junit.jupiter.api.Test;
  */
 class LeftBehindCheck {
 
-  private static final String MARK = "TEST_BUILD=" + System.getenv("TEST_BUILD");
+  /** The directory of the build and the time at which it began, joined by {@code @}. */
+  private static final String BUILD = System.getenv("TEST_BUILD");
+
+  private static final String MARK = "TEST_BUILD=" + BUILD;
 
   /**
    * Time limit for the end of all processes, since the JVM of the last test may still be ending.
@@ -41,18 +47,31 @@ class LeftBehindCheck {
     }
   }
 
-  /** Files that remain because a test killed its server count, too. */
+  /**
+   * Files that remain because a test killed its server count, too. Files of an interrupted build
+   * are older than this build and do not count. All are deleted, so that no build fails for
+   * another.
+   */
   @Test
   void noTemporaryFileIsLeft() throws IOException {
     // A server that is killed during its start leaves a directory, which the next start deletes.
     // This call does the same.
     TemporaryDirectory.create("mooring-native-").close();
+    Instant began = Instant.parse(BUILD.substring(BUILD.lastIndexOf('@') + 1));
+    List<String> left = new ArrayList<>();
     try (Stream<Path> files = Files.list(Path.of(System.getProperty("java.io.tmpdir")))) {
-      assertThat(files.map(file -> file.getFileName().toString()))
-          .filteredOn(name -> !name.equals("README") && !name.startsWith("junit-"))
-          .as("temporary files that tests left")
-          .isEmpty();
+      for (Path file : files.toList()) {
+        String name = file.getFileName().toString();
+        if (name.equals("README") || name.startsWith("junit-")) {
+          continue;
+        }
+        if (Files.getLastModifiedTime(file, NOFOLLOW_LINKS).toInstant().isAfter(began)) {
+          left.add(name);
+        }
+        TemporaryDirectory.delete(file);
+      }
     }
+    assertThat(left).as("temporary files that tests left, and that are deleted now").isEmpty();
   }
 
   private static List<ProcessHandle> left() {
