@@ -3,6 +3,7 @@ package io.mooring.server;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Filter;
@@ -20,7 +21,10 @@ import org.slf4j.LoggerFactory;
  * origin may write {@value #LINES} lines in a window of one minute. Further lines are dropped, and
  * the next window begins with a line that says how many. While an origin exceeds its limit, each
  * window is twice as long as the one before, up to an hour; after a window within the limit the
- * length is a minute again. Any thread may log.
+ * length is a minute again.
+ *
+ * <p>The lines of a start are not counted, nor those about the process itself, such as why it
+ * exits. Any thread may log.
  */
 final class LogRateFilter extends AbstractFilter {
 
@@ -29,6 +33,9 @@ final class LogRateFilter extends AbstractFilter {
   static final int LINES = 20;
   static final long WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
   static final long MAX_WINDOW_NS = TimeUnit.HOURS.toNanos(1);
+
+  /** A start lasts until there is a quorum, and strangers can cause lines meanwhile. */
+  static final int MAX_START_LINES = 10_000;
 
   /**
    * Libraries may put data of clients into the message text. When there are more origins than this,
@@ -39,6 +46,7 @@ final class LogRateFilter extends AbstractFilter {
   private record Origin(String logger, Level level, String text) {}
 
   private final ConcurrentMap<Origin, Window> windows = new ConcurrentHashMap<>();
+  private final AtomicLong startLinesLeft = new AtomicLong(MAX_START_LINES);
   private final LongSupplier clock;
 
   /**
@@ -51,10 +59,17 @@ final class LogRateFilter extends AbstractFilter {
     this.clock = clock;
   }
 
+  /** Reports that the start is over: from here on lines are counted. */
+  void started() {
+    startLinesLeft.set(0);
+  }
+
   @Override
   public Result filter(LogEvent event) {
     String logger = event.getLoggerName();
-    if (LogRateFilter.class.getName().equals(logger)) {
+    if (LogRateFilter.class.getName().equals(logger)
+        || MemberProcess.LOGGER.equals(logger)
+        || startLinesLeft.getAndDecrement() > 0) {
       return onMatch;
     }
     String text = event.getMessage().getFormat();

@@ -120,7 +120,16 @@ final class Logging {
 
   /** Changes the level of the installed configuration. Its outputs stay open. */
   static void setLevel(Logs logs) {
-    setLevel(LoggerContext.getContext(false), logs.level());
+    LoggerContext context = LoggerContext.getContext(false);
+    setLevel(context, logs.level());
+    started(context);
+  }
+
+  /** Reports that the start is over, whose lines are all written. */
+  static void started(LoggerContext context) {
+    if (context.getConfiguration().getRootLogger().getFilter() instanceof LogRateFilter filter) {
+      filter.started();
+    }
   }
 
   /** Sets the level. At DEBUG all lines are written; otherwise their rate is limited. */

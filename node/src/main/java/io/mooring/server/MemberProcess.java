@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberProcess {
 
+  /** Name of the logger for the process itself: its settings, its readiness and its exit. */
+  static final String LOGGER = "mooring";
+
   /** System property that the launcher sets when a person reads what the program prints. */
   private static final String TERMINAL = "mooring.terminal";
 
@@ -40,7 +43,7 @@ final class MemberProcess {
   private MemberProcess(PrintStream terminal, LoggerContext logContext) {
     this.terminal = terminal;
     this.logContext = logContext;
-    this.log = LoggerFactory.getLogger("mooring");
+    this.log = LoggerFactory.getLogger(LOGGER);
   }
 
   /**
@@ -79,6 +82,7 @@ final class MemberProcess {
     }
     String ready = "ready to serve client requests (" + StartClock.elapsedMs() + " ms)";
     log.info("{}", ready);
+    Logging.started(logContext);
     systemd.send(SystemdNotifier.READY);
     if (!log.isInfoEnabled() || !config.logs().outputs().contains("stderr")) {
       terminal.println(ready);

@@ -7,12 +7,18 @@ import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Filter.Result;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
 import org.apache.logging.log4j.message.ParameterizedMessage;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LogRateFilterTest {
 
   private long nowNs = 1;
-  private final LogRateFilter filter = new LogRateFilter(() -> nowNs);
+  private LogRateFilter filter = new LogRateFilter(() -> nowNs);
+
+  @BeforeEach
+  void endTheStart() {
+    filter.started();
+  }
 
   private boolean written(String logger, String format, Object argument) {
     Log4jLogEvent event =
@@ -37,6 +43,28 @@ class LogRateFilterTest {
     assertThat(writtenOf(1_000, "stream {} was reset")).isEqualTo(LogRateFilter.LINES);
     assertThat(written("library", "another {}", 1)).isTrue();
     assertThat(written("other", "stream {} was reset", 1)).isTrue();
+  }
+
+  @Test
+  void theLinesOfAStartAreNotCounted() {
+    filter = new LogRateFilter(() -> nowNs);
+    assertThat(writtenOf(1_000, "added member {}")).isEqualTo(1_000);
+    filter.started();
+    assertThat(writtenOf(1_000, "added member {}")).isEqualTo(LogRateFilter.LINES);
+  }
+
+  @Test
+  void aStartWithoutEndCannotFillTheDisk() {
+    filter = new LogRateFilter(() -> nowNs);
+    assertThat(writtenOf(2 * LogRateFilter.MAX_START_LINES, "refused {}"))
+        .isEqualTo(LogRateFilter.MAX_START_LINES + LogRateFilter.LINES);
+  }
+
+  @Test
+  void linesAboutTheProcessAreNeverDropped() {
+    for (int i = 0; i < 1_000; i++) {
+      assertThat(written(MemberProcess.LOGGER, "{}", i)).isTrue();
+    }
   }
 
   @Test
