@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import sun.misc.Signal;
 
 /** The program. It runs a member, or one of the commands of the package {@code local}. */
@@ -46,10 +47,7 @@ public final class Main {
   /** Runs the program. A member stops at a signal or after a failure that it cannot survive. */
   public static void main(String[] args) {
     StartClock.begin();
-    int exitCode;
-    try (NativeLibraries unpacked = NativeLibraries.unpackPrivately()) {
-      exitCode = run(args);
-    }
+    int exitCode = run(args);
     if (exitCode != RUNNING) {
       OUT.flush();
       ERR.flush();
@@ -61,24 +59,13 @@ public final class Main {
   /** Returns an exit code, or {@link #RUNNING}. */
   private static int run(String[] args) {
     try {
-      if (args.length > 1 && args[0].equals(StartTraining.COMMAND)) {
-        StartTraining.run(List.of(args).subList(1, args.length), ERR);
-        return 0;
+      Command command = args.length == 0 ? null : command(args[0]);
+      if (command == null) {
+        return server(args);
       }
-      String command = args.length == 0 ? "" : args[0];
-      return switch (command) {
-        case "cluster" -> cluster(List.of(args).subList(1, args.length));
-        case "demo" -> demo(List.of(args).subList(1, args.length));
-        case "bench" -> bench(List.of(args).subList(1, args.length));
-        case "cert" -> cert(List.of(args).subList(1, args.length));
-        case "auth" -> auth(List.of(args).subList(1, args.length));
-        case "config" -> config(List.of(args).subList(1, args.length));
-        case "health" -> health(List.of(args).subList(1, args.length));
-        case "import" -> importing(List.of(args).subList(1, args.length));
-        case "sim" -> simulation(List.of(args).subList(1, args.length));
-        case "snapshot" -> snapshot(List.of(args).subList(1, args.length));
-        default -> server(args);
-      };
+      try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(Path.of(""))) {
+        return command.run(List.of(args).subList(1, args.length));
+      }
     } catch (ConfigException e) {
       ERR.println("mooring: " + e.getMessage());
       return e.exitCode();
@@ -86,6 +73,29 @@ public final class Main {
       ERR.println("mooring: " + e.getMessage());
       return 1;
     }
+  }
+
+  /** A command other than the start of a member. */
+  private interface Command {
+    /** Returns an exit code, or {@link #RUNNING}. */
+    int run(List<String> arguments);
+  }
+
+  private static @Nullable Command command(String name) {
+    return switch (name) {
+      case StartTraining.COMMAND -> Main::train;
+      case "cluster" -> Main::cluster;
+      case "demo" -> Main::demo;
+      case "bench" -> Main::bench;
+      case "cert" -> Main::cert;
+      case "auth" -> Main::auth;
+      case "config" -> Main::config;
+      case "health" -> Main::health;
+      case "import" -> Main::importing;
+      case "sim" -> Main::simulation;
+      case "snapshot" -> Main::snapshot;
+      default -> null;
+    };
   }
 
   private static int server(String[] args) {
@@ -104,7 +114,9 @@ public final class Main {
     NodeConfig config = NodeConfig.read(settings, engines.names());
     List<String> notes = new ArrayList<>(parsed.notes());
     notes.addAll(settings.notes());
-    MemberProcess.run(config, notes, ERR);
+    try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(config.dataDir())) {
+      MemberProcess.run(config, notes, ERR);
+    }
     Path file = settings.configFile();
     if (file != null) {
       new LogSettingsWatcher(
@@ -118,6 +130,14 @@ public final class Main {
           .start();
     }
     return RUNNING;
+  }
+
+  private static int train(List<String> arguments) {
+    if (arguments.isEmpty()) {
+      throw new StartException(StartTraining.COMMAND + " needs a directory");
+    }
+    StartTraining.run(arguments, ERR);
+    return 0;
   }
 
   private static int cluster(List<String> arguments) {

@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A private directory below {@code java.io.tmpdir} that is deleted with its process. A process that
- * is killed leaves its directory behind; the next one that uses the same prefix deletes it. A
- * directory in use has a lock on its file {@code LOCK}. Process ids would not do, since containers
- * can share a temporary directory without sharing process ids.
+ * A private directory that is deleted with its process. A process that is killed leaves its
+ * directory behind; the next one that uses the same prefix deletes it. A directory in use has a
+ * lock on its file {@code LOCK}. Process ids would not do, since containers can share a temporary
+ * directory without sharing process ids.
  */
 public final class TemporaryDirectory implements AutoCloseable {
 
@@ -36,12 +36,17 @@ public final class TemporaryDirectory implements AutoCloseable {
     this.lock = lock;
   }
 
+  /** Creates a directory below {@code java.io.tmpdir}, as {@link #create(Path, String)} does. */
+  public static TemporaryDirectory create(String prefix) throws IOException {
+    return create(Path.of(System.getProperty("java.io.tmpdir")), prefix);
+  }
+
   /**
    * Creates an empty directory of mode 0700 with a random name, and deletes the directories with
    * the same prefix that killed processes of this user have left.
    */
-  public static TemporaryDirectory create(String prefix) throws IOException {
-    Path path = Files.createTempDirectory(prefix);
+  static TemporaryDirectory create(Path parent, String prefix) throws IOException {
+    Path path = Files.createTempDirectory(parent.toAbsolutePath(), prefix);
     Path unlocked = path.resolve(LOCK + ".new");
     FileChannel lock =
         FileChannel.open(unlocked, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -55,6 +60,12 @@ public final class TemporaryDirectory implements AutoCloseable {
   /** The directory, absolute. */
   public Path path() {
     return path;
+  }
+
+  /** Returns whether files in the directory can be executed, which a noexec mount forbids. */
+  boolean allowsExecution() {
+    Path probe = path.resolve(LOCK);
+    return probe.toFile().setExecutable(true) && Files.isExecutable(probe);
   }
 
   /** Deletes the directory and its content. */

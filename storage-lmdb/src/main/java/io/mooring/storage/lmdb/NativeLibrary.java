@@ -1,9 +1,12 @@
 package io.mooring.storage.lmdb;
 
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.ordered.NativeLoadFailure;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Meta;
 
 /**
@@ -17,19 +20,32 @@ final class NativeLibrary {
 
   private static boolean loaded;
 
+  /** Only the first attempt throws the cause: the JVM does not initialize a class twice. */
+  private static @Nullable Throwable failure;
+
   private NativeLibrary() {}
 
-  /** Loads the library unless this process has loaded it before. */
+  /**
+   * Loads the library unless this process has loaded it before.
+   *
+   * @throws EngineException when it cannot be loaded
+   */
   static synchronized void load() {
-    if (loaded) {
-      return;
+    if (!loaded && failure == null) {
+      try {
+        if (System.getProperty(DIRECTORY) != null) {
+          Meta.version();
+        } else {
+          loadFromPrivateDirectory();
+        }
+        loaded = true;
+      } catch (LinkageError | RuntimeException e) {
+        failure = e;
+      }
     }
-    if (System.getProperty(DIRECTORY) != null) {
-      Meta.version();
-    } else {
-      loadFromPrivateDirectory();
+    if (failure != null) {
+      throw NativeLoadFailure.of("lmdb", failure);
     }
-    loaded = true;
   }
 
   private static void loadFromPrivateDirectory() {

@@ -1,5 +1,7 @@
 package io.mooring.storage.rocksdb;
 
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.ordered.NativeLoadFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,16 +19,28 @@ final class NativeLibrary {
 
   private NativeLibrary() {}
 
-  /** Loads the library unless this process has loaded it before. */
+  /**
+   * Loads the library unless this process has loaded it before.
+   *
+   * @throws EngineException when it cannot be loaded
+   */
   static void load(Path directory) {
     try {
       NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
-    } catch (IOException | UnsatisfiedLinkError e) {
+    } catch (IOException | LinkageError | RuntimeException e) {
       // For example on a file system that is mounted noexec. The temporary directory may still
       // work.
-      RocksDB.loadLibrary();
+      loadFromTemporaryDirectory();
     } finally {
       deleteUnpacked(directory);
+    }
+  }
+
+  private static void loadFromTemporaryDirectory() {
+    try {
+      RocksDB.loadLibrary();
+    } catch (LinkageError | RuntimeException e) {
+      throw NativeLoadFailure.of("rocksdb", e);
     }
   }
 

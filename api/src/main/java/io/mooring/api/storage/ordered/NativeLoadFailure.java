@@ -1,0 +1,32 @@
+package io.mooring.api.storage.ordered;
+
+import io.mooring.api.storage.EngineException;
+
+/** Explains to an operator why the native library of a store did not load. */
+public final class NativeLoadFailure {
+
+  private NativeLoadFailure() {}
+
+  /**
+   * Returns the fault, with a message of one line.
+   *
+   * @param engine name of the engine
+   * @param thrown what the Java binding of the library threw
+   */
+  public static EngineException of(String engine, Throwable thrown) {
+    Throwable root = thrown;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    String message =
+        ("storage engine %s cannot load its native library on %s/%s (%s). It needs Linux with glibc"
+                + " on x86-64 or AArch64, and a writable directory that is not mounted noexec: name"
+                + " one with MOORING_JAVA_OPTS=-Djava.io.tmpdir=DIR. The engine memory needs neither")
+            .formatted(
+                engine,
+                System.getProperty("os.name"),
+                System.getProperty("os.arch"),
+                root.toString().lines().findFirst().orElse(""));
+    return new EngineException(EngineException.Kind.IO, message, thrown);
+  }
+}
