@@ -1,0 +1,44 @@
+package io.mooring.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The options that a user gives the JVM never collide with those of the launcher. */
+class LauncherIT {
+
+  @TempDir Path temp;
+
+  @ParameterizedTest
+  @CsvSource({
+    "MOORING_JAVA_OPTS, -Xmx512m",
+    "MOORING_JAVA_OPTS, -Xms16m",
+    "MOORING_JAVA_OPTS, -XX:+UseLargePages",
+    "JDK_JAVA_OPTIONS, -XX:+UseG1GC",
+    "JAVA_TOOL_OPTIONS, -XX:+UseSerialGC"
+  })
+  void standardOutputHasOnlyWhatTheProgramPrints(String variable, String options) throws Exception {
+    Path out = temp.resolve("out");
+    Path err = temp.resolve("err");
+    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    ProcessBuilder builder =
+        new ProcessBuilder(launcher.toString(), "--version")
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put(variable, options);
+    Process process = builder.start();
+    try {
+      assertThat(process.waitFor(3, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      process.destroy();
+    }
+    assertThat(process.exitValue()).as(Files.readString(out) + Files.readString(err)).isZero();
+    assertThat(Files.readString(out)).startsWith("Mooring Version: ").doesNotContain("warning");
+  }
+}
