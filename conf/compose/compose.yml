@@ -8,7 +8,7 @@ x-member: &member
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  tmpfs: ["/tmp:mode=1777,exec"]
+  tmpfs: ["/tmp:mode=1777"]
   stop_grace_period: 60s
 
 x-cluster: &cluster
