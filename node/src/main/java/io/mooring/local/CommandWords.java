@@ -4,6 +4,7 @@ import io.mooring.server.config.ConfigException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -12,7 +13,7 @@ import java.util.Set;
  * {@code --name=value}, or with one dash.
  *
  * @param arguments the words that are not flags
- * @param flags values by names; {@code true} for a switch
+ * @param flags values by names; {@code true} or {@code false} for a switch
  * @param rest everything after {@code --}
  */
 record CommandWords(List<String> arguments, Map<String, String> flags, List<String> rest) {
@@ -40,8 +41,8 @@ record CommandWords(List<String> arguments, Map<String, String> flags, List<Stri
       }
       String[] parts = word.replaceFirst("^--?", "").split("=", 2);
       String name = parts[0];
-      if (switches.contains(name) && parts.length == 1) {
-        flags.put(name, "true");
+      if (switches.contains(name)) {
+        flags.put(name, parts.length == 1 ? "true" : switchValue(name, parts[1]));
       } else if (!valued.contains(name)) {
         throw ConfigException.usage(
             "unknown flag --%s (see mooring %s --help)".formatted(name, command));
@@ -54,6 +55,20 @@ record CommandWords(List<String> arguments, Map<String, String> flags, List<Stri
       }
     }
     return new CommandWords(arguments, flags, List.of());
+  }
+
+  /** Reads the value of a switch in the spellings of Go, as in {@code --skip-hash-check=true}. */
+  private static String switchValue(String name, String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "true", "t", "1" -> "true";
+      case "false", "f", "0" -> "false";
+      default -> throw ConfigException.rule(name, text, "must be true or false");
+    };
+  }
+
+  /** Returns whether a switch is on. */
+  boolean isOn(String name) {
+    return "true".equals(flags.get(name));
   }
 
   /** Returns the value of a flag as a number; {@code absent} if it is not given. */

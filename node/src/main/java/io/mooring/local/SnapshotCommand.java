@@ -41,7 +41,8 @@ public final class SnapshotCommand {
                    new cluster restores the same file, with its own name
 
       Options of restore:
-        --data-dir DIRECTORY                 must be empty or absent [NAME.mooring]
+        --data-dir DIRECTORY                 must hold no member [NAME.mooring]
+        --wal-dir DIRECTORY                  for the log, on a disk of its own; must hold no log
         --storage-engine ENGINE              the engine of the new member
         --name NAME                          name of this member [default]
         --initial-cluster NAME=URL,...       all members of the new cluster [this member alone]
@@ -58,6 +59,7 @@ public final class SnapshotCommand {
   private static final Set<String> MEMBER_FLAGS =
       Set.of(
           "data-dir",
+          "wal-dir",
           "storage-engine",
           "name",
           "initial-cluster",
@@ -65,7 +67,7 @@ public final class SnapshotCommand {
           "initial-advertise-peer-urls");
 
   /** Flags of etcdutl for parts that Mooring does not have. */
-  private static final Set<String> NOTED_FLAGS = Set.of("wal-dir", "initial-memory-map-size");
+  private static final Set<String> NOTED_FLAGS = Set.of("initial-memory-map-size");
 
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -124,13 +126,13 @@ public final class SnapshotCommand {
     Revisions revisions = revisions(parsed);
     NodeConfig config = member(parsed, engines, err);
     long startedNs = System.nanoTime();
-    boolean checked = !parsed.flags().getOrDefault("skip-hash-check", "false").equals("true");
+    boolean checked = !parsed.isOn("skip-hash-check");
     byte[] digest = digest(file, checked);
     Restored restored = new SnapshotRestore(config, revisions, progress(err)).run(file, digest);
     out.printf(
         """
         restored %s: %d keys at revision %d in %.1f s
-        member %x of cluster %x; start it with --data-dir %s --name %s --storage-engine %s
+        member %x of cluster %x; start it with --data-dir %s --name %s
         """,
         restored.directory(),
         restored.loaded().state().keyCount(),
@@ -139,8 +141,7 @@ public final class SnapshotCommand {
         restored.identity().memberId(),
         restored.identity().clusterId(),
         config.dataDir(),
-        config.name(),
-        config.engine());
+        config.name());
     if (!parsed.flags().containsKey("initial-cluster-token")) {
       err.println("note: a second cluster from this file needs another --initial-cluster-token");
     }
@@ -165,7 +166,7 @@ public final class SnapshotCommand {
 
   private static Revisions revisions(CommandWords parsed) {
     String text = parsed.flags().getOrDefault("bump-revision", "0");
-    boolean marked = parsed.flags().getOrDefault("mark-compacted", "false").equals("true");
+    boolean marked = parsed.isOn("mark-compacted");
     if (!text.matches("[0-9]{1,18}")) {
       throw ConfigException.rule("bump-revision", text, "must be a number from 0");
     }
@@ -182,7 +183,8 @@ public final class SnapshotCommand {
     Map<String, String> flags = new HashMap<>(parsed.flags());
     for (String name : NOTED_FLAGS) {
       if (flags.containsKey(name)) {
-        err.println("mooring: " + name + " is accepted and has no effect: no such part here");
+        err.println(
+            "mooring: " + name + " is accepted and has no effect: not applicable to Mooring");
       }
     }
     flags.keySet().retainAll(MEMBER_FLAGS);

@@ -375,7 +375,7 @@ final class LogOpener {
 
   /** Deletes a temporary file; returns false for any other. */
   private static boolean removeTemporary(FileStore store, String name) throws IOException {
-    if (!name.endsWith(Segment.TEMPORARY_SUFFIX)) {
+    if (!SegmentLog.isTemporary(name)) {
       return false;
     }
     store.delete(name);

@@ -4,6 +4,7 @@ import io.mooring.base.OwnerOnly;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -13,17 +14,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A directory on disk with mode 0700 and files of mode 0600 (S17). Its methods block. */
+/**
+ * A directory on disk with files of mode 0600 (S17). A new directory has mode 0700; an existing one
+ * keeps its mode, since others may use it, too. Its methods block.
+ */
 public final class RealFileStore implements FileStore {
 
   private final Path directory;
   private final boolean syncs;
 
-  /**
-   * Opens a directory, or creates it with its parents.
-   *
-   * @throws IOException also when others may access it and this process may not change its mode
-   */
+  /** Opens a directory, or creates it with its parents. */
   public RealFileStore(Path directory) throws IOException {
     this(directory, true);
   }
@@ -37,13 +37,20 @@ public final class RealFileStore implements FileStore {
   public RealFileStore(Path directory, boolean syncs) throws IOException {
     this.directory = directory;
     this.syncs = syncs;
-    Files.createDirectories(directory, OwnerOnly.DIRECTORY);
-    tighten(directory, OwnerOnly.DIRECTORY.value());
+    if (!Files.isDirectory(directory)) { // creating fails where a link to a directory stands
+      Files.createDirectories(directory, OwnerOnly.DIRECTORY);
+    }
   }
 
-  private static void tighten(Path path, Set<PosixFilePermission> mode) throws IOException {
-    if (!mode.containsAll(Files.getPosixFilePermissions(path))) {
-      Files.setPosixFilePermissions(path, mode);
+  /** A file of another owner, which this process uses through its group, keeps its mode. */
+  private static void tighten(Path file) throws IOException {
+    Set<PosixFilePermission> mode = OwnerOnly.FILE.value();
+    if (!mode.containsAll(Files.getPosixFilePermissions(file))) {
+      try {
+        Files.setPosixFilePermissions(file, mode);
+      } catch (FileSystemException notOwner) {
+        // Opening the file fails if that matters.
+      }
     }
   }
 
@@ -57,7 +64,7 @@ public final class RealFileStore implements FileStore {
   @Override
   public File open(String name) throws IOException {
     Path path = directory.resolve(name);
-    tighten(path, OwnerOnly.FILE.value());
+    tighten(path);
     return new RealFile(
         FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE), syncs);
   }

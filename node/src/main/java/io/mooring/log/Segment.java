@@ -45,7 +45,6 @@ record Segment(
     long id, long sequence, long clusterId, long memberId, long previousId, LogTail before) {
 
   static final int HEADER_BYTES = 128;
-  static final String TEMPORARY_SUFFIX = ".tmp";
 
   private static final int FORMAT_VERSION = 1;
   private static final long MAGIC = 0x4d4f4f524c4f470aL;

@@ -68,6 +68,16 @@ public final class SegmentLog {
     return store.list().stream().anyMatch(Segment::isName);
   }
 
+  /** Returns whether a file holds a part of a log. Its directory may have files of others. */
+  public static boolean isFile(String name) {
+    return Segment.isName(name) || name.equals(CleanMark.NAME);
+  }
+
+  /** Returns whether a file is one that a log writes before it renames it. */
+  public static boolean isTemporary(String name) {
+    return name.matches("(first|CLEAN|(prepared|unfilled)-[0-9]+)\\.tmp");
+  }
+
   /**
    * Creates an empty log, durably.
    *

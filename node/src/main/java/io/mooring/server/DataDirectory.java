@@ -6,23 +6,19 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,30 +28,31 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   LOCK               held by the process that uses the directory
- *   FORMAT             engine, versions and owner, see {@link FormatFile}; ends the first start
- *   member/log/        segments of the log; with wal-dir a link to that directory
+ *   FORMAT             a copy of member/FORMAT, see {@link MemberFolder}
+ *   member/FORMAT      engine, versions and owner, see {@link FormatFile}; ends the first start
+ *   member/log/        segments of the log, or a link to wal-dir, see {@link LogDirectory}
  *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
  *   member/engine-1/   one generation of one engine
  *   fixtures/          certificates of auto-tls and peer-auto-tls
  * </pre>
  *
- * A first start writes FORMAT last. Where it exists, log and engine must exist, too: a directory
- * that has lost one of them is refused, and never taken for an empty one.
+ * A first start writes FORMAT last. Where it exists, log and engine must exist, too: a member that
+ * has lost one of them is refused, and never taken for a new one.
  *
- * <p>A directory that is absent is created with mode 0700. The mode of an existing one is left as
- * it is, since other users may need it ({@code /srv}, a volume shared by a group), but everything
- * that the member creates inside is private. A first start refuses a directory with foreign files,
- * because the user has most likely meant another one.
+ * <p>A directory that is absent is created with mode 0700. An existing one keeps its mode and the
+ * files of others ({@code /srv}, a volume shared by a group), but everything that the member
+ * creates inside is private.
  */
 final class DataDirectory implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
-  private static final Set<String> OWN_ENTRIES =
-      Set.of("LOCK", FormatFile.FILE, FormatFile.FILE + ".tmp", "member", "fixtures");
+  /** Where a restore prepares the member of a directory that exists already. */
+  static final String RESTORING = ".restoring";
 
-  /** Foreign files that an error message lists. */
-  private static final int LISTED_FILES = 3;
+  private static final String LOCK = "LOCK";
+  private static final List<String> OWN_ENTRIES =
+      List.of(LOCK, FormatFile.COPY, MemberFolder.NAME, "fixtures");
 
   private final Path root;
   private final FileChannel lockChannel;
@@ -70,19 +67,18 @@ final class DataDirectory implements AutoCloseable {
     this.root = root;
     this.lockChannel = lockChannel;
     this.engines = new EngineGenerations(root);
-    FormatFile stored = FormatFile.read(root);
+    FormatFile stored = MemberFolder.format(root);
+    LogDirectory logDirectory = new LogDirectory(root, walDir);
     this.fresh = stored == null;
-    if (stored != null) {
-      stored.checkReadableBy(wanted, root);
-      checkComplete();
-      this.format = stored;
-    } else {
-      checkUnused();
+    if (stored == null) {
       this.format = wanted;
+      this.log = createMember(logDirectory);
+    } else {
+      stored.checkReadableBy(wanted, root);
+      checkEngine();
+      this.format = stored;
+      this.log = logDirectory.open(stored.identity());
     }
-    prepare(walDir);
-    // Creating directories fails where a link stands, so the log is used by its real path.
-    this.log = Files.isSymbolicLink(logEntry()) ? logEntry().toRealPath() : logEntry();
   }
 
   /**
@@ -99,8 +95,8 @@ final class DataDirectory implements AutoCloseable {
    * Locks and opens a directory, and creates it if it is absent.
    *
    * @param wanted the format that a first start writes; later starts must use the same engine
-   * @param walDir where a first start puts the log. Later starts find it there with or without this
-   *     setting, but refuse another place. Null for a log inside the directory
+   * @param walDir the place of the log, see {@link LogDirectory}. Null to leave it where it is,
+   *     which for a first start is inside the directory
    * @throws StartException names the path and the remedy
    */
   static DataDirectory open(Path path, FormatFile wanted, @Nullable Path walDir) {
@@ -115,7 +111,7 @@ final class DataDirectory implements AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw refuse(root, reason(e));
+      throw refuse(root, e);
     }
   }
 
@@ -137,14 +133,21 @@ final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns the owner of a directory, without opening it; null before the first start. */
-  static @Nullable Identity identity(Path path) {
-    Path root = path.toAbsolutePath().normalize();
+  /**
+   * Moves the member of one directory to another one that has none, atomically and durably.
+   *
+   * @param from is not open, and on the file system of {@code root}
+   */
+  static void moveMember(Path from, Path root) throws IOException {
+    FileChannel held = lock(root);
     try {
-      FormatFile stored = FormatFile.read(root);
-      return stored == null ? null : stored.identity();
-    } catch (IOException e) {
-      throw refuse(root, reason(e));
+      Files.move(
+          from.resolve(MemberFolder.NAME),
+          root.resolve(MemberFolder.NAME),
+          StandardCopyOption.ATOMIC_MOVE);
+      FormatFile.syncDirectory(root);
+    } finally {
+      held.close();
     }
   }
 
@@ -168,25 +171,46 @@ final class DataDirectory implements AutoCloseable {
     return log;
   }
 
-  private Path logEntry() {
-    return root.resolve("member/log");
-  }
-
   /** The engine directories; {@code settle} must run before the live engine is opened. */
   EngineGenerations engines() {
     return engines;
   }
 
-  /** Ends a first start: from now on log and engine must exist. Has no effect later. */
+  /**
+   * Ends a start whose log and engine fit the format. After a first start they must exist from now
+   * on.
+   */
   void seal() {
-    if (fresh) {
-      try {
+    try {
+      if (fresh) {
         engines.syncLive();
-        format.write(root);
-        Files.deleteIfExists(firstStartFile());
-      } catch (IOException e) {
-        throw refuse(root, reason(e));
+        format.write(root.resolve(FormatFile.FILE));
       }
+      completeFormatFiles();
+      Files.deleteIfExists(root.resolve(MemberFolder.FIRST_START));
+    } catch (IOException e) {
+      throw refuse(root, e);
+    }
+  }
+
+  /** One of the two files is enough for this start, which must also succeed on a full disk. */
+  private void completeFormatFiles() {
+    try {
+      if (!Files.exists(root.resolve(FormatFile.FILE))) {
+        format.write(root.resolve(FormatFile.FILE));
+      }
+      Path copy = root.resolve(FormatFile.COPY);
+      FormatFile copied = FormatFile.readIfValid(root, FormatFile.COPY);
+      if (copied == null && Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
+        LOG.warn(
+            "data-dir: {}: FORMAT is damaged or of another program, and is left alone; an older"
+                + " release needs a copy of member/FORMAT there",
+            root);
+      } else if (!format.equals(copied)) {
+        format.write(copy);
+      }
+    } catch (IOException e) {
+      LOG.warn("data-dir: {}: FORMAT is not copied: {}", root, reason(e));
     }
   }
 
@@ -202,7 +226,7 @@ final class DataDirectory implements AutoCloseable {
             PosixFilePermissions.toString(present));
       }
     } catch (IOException e) {
-      throw refuse(root, reason(e));
+      throw refuse(root, e);
     }
   }
 
@@ -211,7 +235,7 @@ final class DataDirectory implements AutoCloseable {
     try {
       lockChannel.close();
     } catch (IOException e) {
-      throw refuse(root, reason(e));
+      throw refuse(root, e);
     }
   }
 
@@ -222,50 +246,41 @@ final class DataDirectory implements AutoCloseable {
     }
     if (!Files.exists(root)) {
       Files.createDirectories(root, OwnerOnly.DIRECTORY);
-    } else if (!Files.exists(root.resolve(FormatFile.FILE))) {
-      checkOnlyOurs(root);
+    } else if (!Files.exists(root.resolve(FormatFile.COPY))) {
+      checkNothingPlanted(root);
     }
   }
 
   /**
-   * Refuses foreign files. In a directory that others can write to, another user may even have
-   * created a file with one of our names. Hidden files and {@code lost+found} belong to a volume
-   * and are ignored.
+   * In a directory that others can write to, another user could redirect or read the data of a new
+   * member through an entry with one of our names. Root and the directory's owner could anyway.
    */
-  private static void checkOnlyOurs(Path root) throws IOException {
-    List<String> foreign = new ArrayList<>();
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(root)) {
-      for (Path entry : entries) {
-        String name = entry.getFileName().toString();
-        if (!OWN_ENTRIES.contains(name) && !name.startsWith(".") && !name.equals("lost+found")) {
-          foreign.add(name);
-        } else if (OWN_ENTRIES.contains(name) && !isOwn(entry)) {
-          throw refuse(root, name + " in it belongs to another user or is a link");
+  private static void checkNothingPlanted(Path root) throws IOException {
+    Set<PosixFilePermission> mode = Files.getPosixFilePermissions(root);
+    if (!mode.contains(PosixFilePermission.GROUP_WRITE)
+        && !mode.contains(PosixFilePermission.OTHERS_WRITE)) {
+      return;
+    }
+    for (String name : OWN_ENTRIES) {
+      Path entry = root.resolve(name);
+      if (Files.exists(entry, LinkOption.NOFOLLOW_LINKS)) {
+        Object owner = Files.getAttribute(entry, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+        if (!owner.equals(0)
+            && !owner.equals(Files.getAttribute(root, "unix:uid"))
+            && !owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
+          throw refuse(
+              root,
+              "others can write to it, and %s in it belongs to user %s; chown or remove that"
+                  .formatted(name, owner));
         }
       }
     }
-    if (!foreign.isEmpty()) {
-      Collections.sort(foreign);
-      throw refuse(
-          root,
-          "holds files of something else (%s%s); use a directory of its own, such as %s"
-              .formatted(
-                  String.join(", ", foreign.subList(0, Math.min(LISTED_FILES, foreign.size()))),
-                  foreign.size() > LISTED_FILES ? ", ..." : "",
-                  root.resolve("mooring")));
-    }
-  }
-
-  private static boolean isOwn(Path entry) throws IOException {
-    return !Files.isSymbolicLink(entry)
-        && Files.getAttribute(entry, "unix:uid", LinkOption.NOFOLLOW_LINKS)
-            .equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
   }
 
   private static FileChannel lock(Path root) throws IOException {
     FileChannel channel =
         FileChannel.open(
-            root.resolve("LOCK"),
+            root.resolve(LOCK),
             Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
             OwnerOnly.FILE);
     try {
@@ -280,61 +295,44 @@ final class DataDirectory implements AutoCloseable {
     throw refuse(root, "in use by another process, which holds its LOCK");
   }
 
-  private void checkComplete() throws IOException {
-    for (String part : List.of("member/log", "member/CURRENT")) {
-      if (!Files.exists(root.resolve(part))) {
-        throw damaged(part);
-      }
+  private void checkEngine() throws IOException {
+    if (!Files.exists(root.resolve("member/CURRENT"))) {
+      throw incomplete(root, "member/CURRENT");
     }
-    String generation = engines.current();
-    if (!Files.isDirectory(root.resolve("member").resolve(generation))) {
-      throw damaged("member/" + generation);
-    }
-    try (Stream<Path> segments = Files.list(logEntry())) {
-      if (segments.noneMatch(file -> file.getFileName().toString().endsWith(".seg"))) {
-        throw damaged("every segment of member/log");
-      }
+    if (!Files.isDirectory(engines.live())) {
+      throw incomplete(root, "member/" + engines.current());
     }
   }
 
-  private StartException damaged(String missing) {
-    return refuse(
-        root, missing + " is missing, though this member was in use; restore it or start anew");
-  }
-
-  /** Accepts the remains of a first start that was killed, and refuses all other data. */
-  private void checkUnused() throws IOException {
-    if (Files.isDirectory(root.resolve("member/wal"))
-        || Files.isDirectory(root.resolve("member/snap"))) {
+  /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
+  private Path createMember(LogDirectory logDirectory) throws IOException {
+    if (Files.exists(root.resolve(RESTORING).resolve(MemberFolder.NAME))) {
       throw refuse(
           root,
-          "holds the data of etcd itself, which Mooring cannot read; take it over with \"mooring"
-              + " snapshot restore --skip-hash-check member/snap/db\" after a clean stop");
+          "a restore has not completed; repeat it, or remove " + RESTORING + " to start anew");
     }
-    if (Files.isDirectory(logEntry()) && !isEmpty(logEntry()) && !Files.exists(firstStartFile())) {
-      throw refuse(root, "FORMAT is missing, though there is a log; restore it or start anew");
-    }
-  }
-
-  private void prepare(@Nullable Path walDir) throws IOException {
-    Path member = root.resolve("member");
-    if (fresh) {
-      createPrivateDirectory(member);
-      // Distinguishes a first start that was killed from a directory that has lost its FORMAT.
-      write(firstStartFile(), "");
-      if (walDir == null) {
-        createPrivateDirectory(logEntry());
-      } else {
-        linkLog(walDir.toAbsolutePath().normalize());
-      }
-      engines.create();
-      FormatFile.syncDirectory(member);
+    logDirectory.checkCreatable();
+    FormatFile former = FormatFile.readIfValid(root, FormatFile.COPY);
+    if (former != null) {
+      LOG.warn(
+          "data-dir: {}: the data of member {} has been removed; starting as a new member",
+          root,
+          Long.toHexString(former.identity().memberId()));
+      // It must be gone before the new folder has data, which it would seem to describe.
+      Files.delete(root.resolve(FormatFile.COPY));
       FormatFile.syncDirectory(root);
-      syncParents(root);
-    } else {
-      checkPlaceOfLog(walDir);
-      Files.deleteIfExists(firstStartFile());
     }
+    Path member = root.resolve(MemberFolder.NAME);
+    if (!Files.isDirectory(member)) {
+      Files.createDirectory(member, OwnerOnly.DIRECTORY);
+    }
+    FormatFile.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
+    Path created = logDirectory.create();
+    engines.create();
+    FormatFile.syncDirectory(member);
+    FormatFile.syncDirectory(root);
+    syncParents(root);
+    return created;
   }
 
   /**
@@ -342,7 +340,7 @@ final class DataDirectory implements AutoCloseable {
    * them, and a power failure would then remove the directory with all its data. Skips those on
    * another file system, and those that this user cannot read or write.
    */
-  private static void syncParents(Path directory) throws IOException {
+  static void syncParents(Path directory) throws IOException {
     Path real = directory.toRealPath();
     Object device = Files.getAttribute(real, "unix:dev");
     for (Path parent = real.getParent(); parent != null; parent = parent.getParent()) {
@@ -353,50 +351,6 @@ final class DataDirectory implements AutoCloseable {
       } catch (AccessDeniedException unreadable) {
         LOG.debug("{} is not synced, since this user cannot read it", parent);
       }
-    }
-  }
-
-  /** Puts the log of a first start into another directory, which must be empty. */
-  private void linkLog(Path walDir) throws IOException {
-    if (Files.exists(logEntry())) { // a first start that was killed
-      checkPlaceOfLog(walDir);
-      return;
-    }
-    if (!Files.exists(walDir)) {
-      createPrivateDirectory(walDir);
-    }
-    try (Stream<Path> files = Files.list(walDir)) {
-      if (files.anyMatch(file -> !file.getFileName().toString().equals("lost+found"))) {
-        throw new StartException("wal-dir: " + walDir + ": must be empty at the first start");
-      }
-    }
-    syncParents(walDir);
-    Files.createSymbolicLink(logEntry(), walDir);
-  }
-
-  private void checkPlaceOfLog(@Nullable Path walDir) throws IOException {
-    if (walDir != null && !(Files.exists(walDir) && Files.isSameFile(walDir, logEntry()))) {
-      throw new StartException(
-          "wal-dir: %s: the log of this member is in %s; to move it, move its files and the link %s"
-              .formatted(walDir, logEntry().toRealPath(), logEntry()));
-    }
-  }
-
-  private Path firstStartFile() {
-    return root.resolve("member/FIRST-START");
-  }
-
-  private static void createPrivateDirectory(Path path) throws IOException {
-    Files.createDirectories(path, OwnerOnly.DIRECTORY);
-  }
-
-  private static void write(Path file, String text) throws IOException {
-    FormatFile.replace(file, text.getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static boolean isEmpty(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.findAny().isEmpty();
     }
   }
 
@@ -426,5 +380,16 @@ final class DataDirectory implements AutoCloseable {
 
   static StartException refuse(Path root, String rule) {
     return new StartException("data-dir: " + root + ": " + rule);
+  }
+
+  static StartException refuse(Path root, IOException cause) {
+    return refuse(root, reason(cause));
+  }
+
+  /** Returns the refusal of a member that has lost a part. */
+  static StartException incomplete(Path root, String missing) {
+    return refuse(
+        root,
+        missing + " is missing, though this member was in use; put it back, or replace the member");
   }
 }

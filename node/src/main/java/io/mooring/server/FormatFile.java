@@ -1,6 +1,7 @@
 package io.mooring.server;
 
 import io.mooring.base.OwnerOnly;
+import io.mooring.base.StartException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -40,8 +41,11 @@ record FormatFile(
   /** Version of the layout that this release writes. */
   static final int FORMAT = 1;
 
-  /** Its name in the data directory. */
-  static final String FILE = "FORMAT";
+  /** Its path in the data directory. */
+  static final String FILE = "member/FORMAT";
+
+  /** The path of its copy, see {@link MemberFolder}. */
+  static final String COPY = "FORMAT";
 
   private static final int MAX_BYTES = 4096;
 
@@ -50,14 +54,28 @@ record FormatFile(
     return new FormatFile(FORMAT, engine, engineFormat, identity, Version.MOORING);
   }
 
-  /** Reads the file of a directory; returns null when there is none. */
-  static @Nullable FormatFile read(Path root) throws IOException {
-    Path file = root.resolve(FILE);
-    if (!Files.exists(file)) {
+  /**
+   * Reads a file that may also be missing, damaged or of another program.
+   *
+   * @return null in those cases
+   */
+  static @Nullable FormatFile readIfValid(Path root, String name) {
+    try {
+      return Files.isRegularFile(root.resolve(name)) ? read(root, name) : null;
+    } catch (IOException | StartException e) {
       return null;
     }
+  }
+
+  /**
+   * Reads {@link #FILE} or {@link #COPY}.
+   *
+   * @throws StartException names the damage
+   */
+  static FormatFile read(Path root, String name) throws IOException {
+    Path file = root.resolve(name);
     if (Files.size(file) > MAX_BYTES) {
-      throw DataDirectory.refuse(root, "FORMAT is not a file of Mooring");
+      throw DataDirectory.refuse(root, name + " is not a file of Mooring");
     }
     Map<String, String> values = new LinkedHashMap<>();
     for (String line : Files.readString(file, StandardCharsets.ISO_8859_1).lines().toList()) {
@@ -67,19 +85,19 @@ record FormatFile(
       }
     }
     if (!"mooring".equals(values.get("product"))) {
-      throw DataDirectory.refuse(root, "FORMAT is not a file of Mooring");
+      throw DataDirectory.refuse(root, name + " is not a file of Mooring");
     }
     try {
       return new FormatFile(
-          Integer.parseInt(required(root, values, "format")),
-          required(root, values, "engine"),
-          Integer.parseInt(required(root, values, "engine-format")),
+          Integer.parseInt(required(values, "format")),
+          required(values, "engine"),
+          Integer.parseInt(required(values, "engine-format")),
           new Identity(
-              Long.parseUnsignedLong(required(root, values, "cluster-id"), 16),
-              Long.parseUnsignedLong(required(root, values, "member-id"), 16)),
+              Long.parseUnsignedLong(required(values, "cluster-id"), 16),
+              Long.parseUnsignedLong(required(values, "member-id"), 16)),
           values.getOrDefault("written-by", "unknown"));
-    } catch (NumberFormatException e) {
-      throw DataDirectory.refuse(root, "FORMAT is damaged: " + e.getMessage());
+    } catch (IllegalArgumentException e) {
+      throw DataDirectory.refuse(root, name + " is damaged: " + e.getMessage());
     }
   }
 
@@ -94,7 +112,7 @@ record FormatFile(
     if (!engine.equals(wanted.engine)) {
       throw DataDirectory.refuse(
           root,
-          "written by engine %s, this start asks for %s; set storage-engine to %s"
+          "written by engine %s, this start asks for %s; leave out storage-engine, or set it to %s"
               .formatted(engine, wanted.engine, engine));
     }
     if (engineFormat > wanted.engineFormat) {
@@ -106,7 +124,7 @@ record FormatFile(
   }
 
   /** Writes the file atomically and durably. */
-  void write(Path root) throws IOException {
+  void write(Path file) throws IOException {
     String text =
         """
         product=mooring
@@ -124,19 +142,17 @@ record FormatFile(
                 Long.toHexString(identity.clusterId()),
                 Long.toHexString(identity.memberId()),
                 writtenBy);
-    replace(root.resolve(FILE), text.getBytes(StandardCharsets.UTF_8));
+    replace(file, text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Replaces a file atomically and durably: writes a new one, syncs it and renames it. */
   static void replace(Path file, byte[] content) throws IOException {
     Path fresh = file.resolveSibling(file.getFileName() + ".tmp");
+    Files.deleteIfExists(fresh);
     try (FileChannel channel =
         FileChannel.open(
             fresh,
-            Set.of(
-                StandardOpenOption.CREATE,
-                StandardOpenOption.TRUNCATE_EXISTING,
-                StandardOpenOption.WRITE),
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             OwnerOnly.FILE)) {
       ByteBuffer bytes = ByteBuffer.wrap(content);
       while (bytes.hasRemaining()) {
@@ -158,10 +174,10 @@ record FormatFile(
     }
   }
 
-  private static String required(Path root, Map<String, String> values, String key) {
+  private static String required(Map<String, String> values, String key) {
     String value = values.get(key);
     if (value == null) {
-      throw DataDirectory.refuse(root, "FORMAT is damaged: " + key + " is missing");
+      throw new IllegalArgumentException(key + " is missing");
     }
     return value;
   }

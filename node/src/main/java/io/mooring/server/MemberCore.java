@@ -85,7 +85,7 @@ final class MemberCore {
             Version.ETCD,
             Version.ETCD_CLUSTER,
             Version.MOORING,
-            config.engine());
+            storage.engineName());
     quota = storage.quota(config.limits().quotaBytes());
     raft = new RaftVerticle(fatal, this::build);
     apply = new ApplyDriver(loops.apply(), storage.engine(), storage.pins(), raft, fatal);

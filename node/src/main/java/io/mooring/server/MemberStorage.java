@@ -76,9 +76,11 @@ final class MemberStorage {
       Loop files,
       FatalHandler fatal) {
     // Only a first start takes the identity from the settings; later the directory has it.
-    Identity owner = DataDirectory.identity(given.dataDir());
+    FormatFile stored = MemberFolder.format(given.dataDir());
+    EtcdDirectory.check(given, stored == null);
+    Identity owner = stored == null ? null : stored.identity();
     NodeConfig config = owner == null ? discovery.apply(given) : given;
-    EngineProvider provider = Engines.find().provider(config.engine());
+    EngineProvider provider = Engines.find().provider(MemberFolder.engine(config));
     Bootstrap bootstrap = owner == null ? Bootstrap.of(config, probe) : Bootstrap.known(owner);
     DataDirectory directory =
         DataDirectory.open(
@@ -173,6 +175,11 @@ final class MemberStorage {
     return directory.format().identity();
   }
 
+  /** The name of the storage engine. */
+  String engineName() {
+    return directory.format().engine();
+  }
+
   /** The cluster as far as it was known before the log was read. */
   Bootstrap bootstrap() {
     return bootstrap;
@@ -227,7 +234,7 @@ final class MemberStorage {
   }
 
   private EngineProvider provider() {
-    return Engines.find().provider(directory.format().engine());
+    return Engines.find().provider(engineName());
   }
 
   /** The log. It belongs to the log thread once a Raft driver has taken it. */

@@ -22,9 +22,9 @@ import io.mooring.restore.DatabaseLoader.Loaded;
 import io.mooring.restore.DatabaseLoader.Revisions;
 import io.mooring.server.config.NodeConfig;
 import java.io.IOException;
-import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
@@ -42,8 +42,10 @@ import org.jspecify.annotations.Nullable;
  * has the whole state, and the log begins behind it. So a member that is added to the cluster later
  * gets the restored state as a snapshot, too.
  *
- * <p>Everything is written to a directory beside the final one, which gets its name by one rename
- * at the end. A restore that is killed leaves no data directory, and the next one removes its rest.
+ * <p>Everything is written to a staging directory, and one rename at the end makes it the member.
+ * For a data directory that is absent, the staging directory is beside it and gets its name. One
+ * that exists may be a mount point or have an owner of its own, so it stays: the staging directory
+ * is inside, and {@code member} moves up. The next restore removes the rest of one that was killed.
  */
 public final class SnapshotRestore {
 
@@ -83,18 +85,26 @@ public final class SnapshotRestore {
     try {
       checkUnused(target);
       Bootstrap bootstrap = Bootstrap.ofBackup(config, content(digest));
-      Path parent = target.getParent();
-      if (parent == null) {
-        throw DataDirectory.refuse(target, "a restore needs a directory that it can rename");
+      EngineProvider provider = Engines.find().provider(config.engine());
+      FormatFile format =
+          FormatFile.of(provider.name(), provider.formatVersion(), bootstrap.identity());
+      boolean exists = Files.exists(target);
+      Path beside = target.resolveSibling("." + target.getFileName() + DataDirectory.RESTORING);
+      Path staging = exists ? target.resolve(DataDirectory.RESTORING) : beside;
+      Path parent = Check.present(staging.getParent(), "a staging directory without a parent");
+      if (!Files.isDirectory(parent)) {
+        Files.createDirectories(parent);
       }
-      Files.createDirectories(parent);
-      Path staging = parent.resolve("." + target.getFileName() + ".restoring");
       Loaded loaded;
       try (BoltReader database = BoltReader.open(snapshot)) {
-        loaded = fill(staging, bootstrap, database);
+        loaded = fill(staging, format, bootstrap, database);
       }
-      rename(staging, target);
+      publish(staging, target, exists);
       FormatFile.syncDirectory(parent);
+      // As at a start, this moves the log to wal-dir and puts FORMAT beside the member.
+      try (DataDirectory directory = DataDirectory.open(target, format, config.disk().walDir())) {
+        directory.seal();
+      }
       return new Restored(target, bootstrap.identity(), loaded);
     } catch (IOException | LogException | EngineException e) {
       throw new StartException("snapshot restore: " + snapshot + ": " + reason(e));
@@ -113,22 +123,34 @@ public final class SnapshotRestore {
         : String.valueOf(e.getMessage());
   }
 
-  private static void checkUnused(Path target) throws IOException {
-    if (!Files.exists(target)) {
-      return;
+  private void checkUnused(Path target) throws IOException {
+    if (Files.exists(target) && !Files.isDirectory(target)) {
+      throw DataDirectory.refuse(target, "is not a directory");
     }
-    try (Stream<Path> files = Files.list(target)) {
-      if (files.findAny().isPresent()) {
-        throw DataDirectory.refuse(target, "not empty; a restore makes a new data directory");
-      }
+    Path member = target.resolve(MemberFolder.NAME);
+    if (Files.exists(member, LinkOption.NOFOLLOW_LINKS) && !isEmptyDirectory(member)) {
+      throw DataDirectory.refuse(
+          target, "not empty; a restore makes a new member, so move " + member + " away first");
+    }
+    Path walDir = config.disk().walDir();
+    if (walDir != null) {
+      LogDirectory.checkUnused(walDir.toAbsolutePath().normalize());
+    }
+  }
+
+  private static boolean isEmptyDirectory(Path path) throws IOException {
+    if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      return files.findAny().isEmpty();
     }
   }
 
   /** Writes a complete data directory, durably. On failure it is removed. */
-  private Loaded fill(Path staging, Bootstrap bootstrap, BoltReader database) throws IOException {
-    EngineProvider provider = Engines.find().provider(config.engine());
-    FormatFile format =
-        FormatFile.of(provider.name(), provider.formatVersion(), bootstrap.identity());
+  private Loaded fill(Path staging, FormatFile format, Bootstrap bootstrap, BoltReader database)
+      throws IOException {
+    EngineProvider provider = Engines.find().provider(format.engine());
     DataDirectory.remove(staging);
     boolean complete = false;
     try (DataDirectory directory = DataDirectory.open(staging, format)) {
@@ -185,17 +207,17 @@ public final class SnapshotRestore {
     }
   }
 
-  private static void rename(Path staging, Path target) throws IOException {
+  private static void publish(Path staging, Path target, boolean exists) throws IOException {
     try {
-      Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
-    } catch (DirectoryNotEmptyException e) {
-      throw DataDirectory.refuse(target, "was filled by another process during the restore");
+      if (exists) {
+        DataDirectory.moveMember(staging, target);
+      } else {
+        Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
+      }
     } catch (FileSystemException e) {
+      throw DataDirectory.refuse(target, e);
+    } finally {
       DataDirectory.remove(staging);
-      throw DataDirectory.refuse(
-          target,
-          "cannot be replaced (%s); if it is a mount point, name a directory inside of it"
-              .formatted(e.getReason()));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
@@ -33,6 +34,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code mooring snapshot restore} with a small database as etcd stores it. */
 class SnapshotRestoreTest {
@@ -241,10 +244,11 @@ class SnapshotRestoreTest {
   @Covers("B87")
   void refusesWhatItCannotRestore() throws Exception {
     Path data = directory.resolve("data");
-    Files.createDirectories(data);
-    Files.writeString(data.resolve("precious"), "");
-    assertRefused("not empty; a restore makes a new data directory");
-    Files.delete(data.resolve("precious"));
+    Files.createDirectories(data.resolve("member"));
+    Files.writeString(data.resolve("member/precious"), "");
+    assertRefused("not empty; a restore makes a new member");
+    Files.delete(data.resolve("member/precious"));
+    Files.delete(data.resolve("member"));
 
     byte[] file = Files.readAllBytes(backup);
     Files.write(backup, Arrays.copyOf(file, file.length - 32));
@@ -287,6 +291,80 @@ class SnapshotRestoreTest {
     restore("lmdb", "--data-dir=" + directory.resolve("data"));
     assertThat(directory.resolve("data/FORMAT")).exists();
     assertThat(directory.resolve(".data.restoring")).doesNotExist();
+  }
+
+  @Test
+  void restoresIntoADirectoryThatStaysAsItIs() throws IOException {
+    Path data = directory.resolve("data");
+    TestNode.start(data, "memory").close();
+    Files.move(data.resolve("member"), data.resolve("member.bak"));
+    Files.createDirectories(data.resolve(".restoring/member/engine-1"));
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-x---"));
+    Object inode = Files.getAttribute(data, "unix:ino");
+    restore("lmdb", "--data-dir=" + data, "--skip-hash-check=true");
+    assertThat(data.toFile().list())
+        .containsExactlyInAnyOrder("FORMAT", "LOCK", "member", "member.bak");
+    assertThat(Files.getAttribute(data, "unix:ino")).isEqualTo(inode);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(data)))
+        .isEqualTo("rwxr-x---");
+    assertServes(data);
+  }
+
+  @Test
+  void aRestoredMemberFolderReplacesTheOldOneAndKeepsItsEngine() throws IOException {
+    Path data = directory.resolve("data");
+    TestNode.start(data, "lmdb").close();
+    restore("memory", "--data-dir=" + directory.resolve("restored"));
+    Files.move(data.resolve("member"), directory.resolve("old"));
+    Files.move(directory.resolve("restored/member"), data.resolve("member"));
+    assertServes(data);
+    assertThat(data.resolve("FORMAT")).content().contains("engine=memory");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"wal", "data/wal", "data/member/wal"})
+  void theLogGoesToWalDir(String name) {
+    Path data = directory.resolve("data");
+    String walDir = "--wal-dir=" + directory.resolve(name);
+    restore("memory", "--data-dir=" + data, walDir);
+    assertThat(directory.resolve(name)).isDirectoryContaining("glob:**.seg");
+    assertServes(data, walDir);
+    assertThatThrownBy(() -> restore("memory", "--data-dir=" + directory.resolve("other"), walDir))
+        .hasMessageContaining("holds the log of another or an earlier member");
+    assertThat(directory.resolve("other")).doesNotExist();
+  }
+
+  @Test
+  void aRestoreWithoutWalDirStartsWithIt() {
+    restore("memory", "--data-dir=" + directory.resolve("data"));
+    assertServes(directory.resolve("data"), "--wal-dir=" + directory.resolve("wal"));
+    assertThat(directory.resolve("wal")).isDirectoryContaining("glob:**.seg");
+  }
+
+  @Test
+  void theCommandInTheRefusalOfAnEtcdDirectoryConvertsIt() throws Exception {
+    Path data = directory.resolve("it's etcd");
+    store(Files.createDirectories(data.resolve("member/snap")).resolve("db"), true);
+    Throwable refusal = catchThrowable(() -> TestNode.start(data, "memory").close());
+    assertThat(refusal).hasMessageContaining("holds the data of etcd itself");
+    assertThat(data.toFile().list()).containsExactly("member");
+
+    String command = String.valueOf(refusal.getMessage()).split("with: ", 2)[1];
+    Process shell =
+        new ProcessBuilder("sh", "-c", "mooring() { printf '%s\\n' \"$@\"; }; " + command).start();
+    List<String> words = shell.inputReader().lines().toList();
+    assertThat(shell.waitFor()).isZero();
+    PrintStream out = print(new ByteArrayOutputStream());
+    SnapshotCommand.run(words.subList(1, words.size()), Set.of("memory"), out, out);
+    assertServes(data);
+  }
+
+  /** Starts without naming an engine. */
+  private static void assertServes(Path data, String... flags) {
+    try (TestNode node = TestNode.start(data, null, flags);
+        RawClient client = new RawClient(node.clientPort())) {
+      assertThat(range(client, 0).value().getCount()).isEqualTo(KEYS - 1);
+    }
   }
 
   /** These are the values of etcdutl 3.7 for the same file. */

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A whole member in the process of the test, on free ports and with any engine. {@link
@@ -40,21 +41,26 @@ public final class TestNode implements AutoCloseable {
     return names;
   }
 
-  /** Starts a member. The flags are the same as on the command line. */
-  public static TestNode start(Path dataDir, String engine, String... flags) {
+  /**
+   * Starts a member. The flags are the same as on the command line.
+   *
+   * @param engine null to name none
+   */
+  public static TestNode start(Path dataDir, @Nullable String engine, String... flags) {
     List<String> args =
         new ArrayList<>(
             List.of(
                 "--data-dir",
                 dataDir.toString(),
-                "--storage-engine",
-                engine,
                 "--listen-client-urls",
                 "http://127.0.0.1:0",
                 "--advertise-client-urls",
                 "http://127.0.0.1:0",
                 "--listen-peer-urls",
                 "http://127.0.0.1:0"));
+    if (engine != null) {
+      args.add("--storage-engine=" + engine);
+    }
     args.addAll(List.of(flags));
     AtomicReference<Throwable> fault = new AtomicReference<>();
     Settings settings =

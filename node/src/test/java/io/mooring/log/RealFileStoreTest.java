@@ -29,8 +29,6 @@ class RealFileStoreTest {
   @Covers({"S17", "S18"})
   void aLogOnARealDiskCanBeReopenedAndIsPrivate() throws Exception {
     Path directory = temp.resolve("member/log");
-    Files.createDirectories(directory);
-    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
     LogConfig config = LogFixture.config(2, 256 << 10, new SplittableRandom(1)::nextLong);
     CompletableFuture<Throwable> died = new CompletableFuture<>();
     try (ThreadLoop background = new ThreadLoop("background", (w, e) -> died.complete(e))) {
@@ -61,5 +59,23 @@ class RealFileStoreTest {
             .isEqualTo("rw-------");
       }
     }
+  }
+
+  @Test
+  void aSharedDirectoryKeepsItsModeAndTheFilesOfOthers() throws Exception {
+    Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxrwxr-x"));
+    Path foreign = Files.writeString(temp.resolve("upload.tmp"), "of another program");
+    LogConfig config = LogFixture.config(2, 256 << 10, new SplittableRandom(1)::nextLong);
+    CompletableFuture<Throwable> died = new CompletableFuture<>();
+    try (ThreadLoop background = new ThreadLoop("background", (w, e) -> died.complete(e))) {
+      SegmentLog.create(new RealFileStore(temp), config, background).close(true);
+    }
+    try (ThreadLoop background = new ThreadLoop("background", (w, e) -> died.complete(e))) {
+      SegmentLog.open(new RealFileStore(temp), config, background, 0).close(true);
+    }
+    assertThat(died).isNotDone();
+    assertThat(foreign).hasContent("of another program");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(temp)))
+        .isEqualTo("rwxrwxr-x");
   }
 }
