@@ -21,6 +21,7 @@ import io.mooring.watch.WatchSpec;
 import io.mooring.watch.WatchStream;
 import io.vertx.core.Future;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -102,7 +103,8 @@ public final class WatchService {
     AuthTable auth = consensus.view().auth();
     if (auth != checkedAuth) {
       checkedAuth = auth;
-      streams.forEach(stream -> stream.cancelDenied(auth));
+      // A write may close its stream.
+      List.copyOf(streams).forEach(Stream::cancelDenied);
     }
     schedulePermissionCheck();
   }
@@ -197,6 +199,23 @@ public final class WatchService {
               replies.resumeRequests();
             }
           });
+    }
+
+    private void cancelDenied() {
+      if (!user.isEmpty()) {
+        cancelDenied(consensus.view().auth());
+        return;
+      }
+      // The watchers date from before authentication was enabled, so their user is not known yet.
+      access
+          .authenticate(context)
+          .onComplete(
+              done -> {
+                if (done.succeeded()) {
+                  user = done.result().user();
+                }
+                cancelDenied(consensus.view().auth());
+              });
     }
 
     private void cancelDenied(AuthTable auth) {

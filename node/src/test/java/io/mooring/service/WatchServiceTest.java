@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
+import io.mooring.api.internalpb.AuthState;
+import io.mooring.api.internalpb.UserRecord;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.testing.Covers;
 import io.mooring.error.EtcdError;
 import io.mooring.error.WireError;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.AuthTable;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.sim.OpenAccess;
 import io.mooring.watch.HubWorld;
@@ -37,7 +42,23 @@ class WatchServiceTest {
   @SuppressWarnings("NullAway.Init") // set before each
   private HubWorld world;
 
-  private final StatusOnly consensus = new StatusOnly(() -> world.view());
+  private AuthTable auth = AuthTable.OFF;
+  private final StatusOnly consensus = new StatusOnly(this::view);
+
+  private View view() {
+    View keys = world.view();
+    return new View(
+        keys.appliedIndex(),
+        keys.appliedTerm(),
+        keys.revision(),
+        keys.compactRevision(),
+        keys.engine(),
+        keys.leases(),
+        keys.alarms(),
+        keys.members(),
+        auth,
+        keys.hashCheckpoint());
+  }
 
   @BeforeEach
   void start() {
@@ -64,9 +85,9 @@ class WatchServiceTest {
     private boolean paused;
     private @Nullable WireError failure;
 
-    Client(WatchService service, boolean requireLeader) {
+    Client(WatchService service, boolean requireLeader, Credentials credentials) {
       CallContext context =
-          new CallContext(world.client, CallContext.NO_DEADLINE, Credentials.NONE, requireLeader);
+          new CallContext(world.client, CallContext.NO_DEADLINE, credentials, requireLeader);
       requests = service.watch(context, this);
     }
 
@@ -172,8 +193,12 @@ class WatchServiceTest {
   }
 
   private Client client(WatchService service, boolean requireLeader) {
+    return client(service, requireLeader, Credentials.NONE);
+  }
+
+  private Client client(WatchService service, boolean requireLeader, Credentials credentials) {
     Client[] made = new Client[1];
-    world.client.execute(() -> made[0] = new Client(service, requireLeader));
+    world.client.execute(() -> made[0] = new Client(service, requireLeader, credentials));
     world.sim.runReady();
     return made[0];
   }
@@ -248,6 +273,27 @@ class WatchServiceTest {
     client.readAll();
     assertThat(client.paused).isFalse();
     assertThat(client.read).hasSize(QUEUE).allMatch(WatchResponse::getCreated);
+  }
+
+  @Test
+  void enablingAuthenticationKeepsTheWatchersThatACertificatePermits() {
+    WatchService service = service();
+    Client root = client(service, false, Credentials.of(null, "root"));
+    Client stranger = client(service, false, Credentials.of(null, "stranger"));
+    root.watchAll(1);
+    stranger.watchAll(1);
+    User user = User.newBuilder().setName(ByteString.copyFromUtf8("root")).addRoles("root").build();
+    auth =
+        auth.with(UserRecord.newBuilder().setUser(user).build())
+            .with(AuthState.newBuilder().setEnabled(true).setRevision(3).build());
+    world.sim.advance(10 * CHECK_NS);
+    write(3);
+    root.readAll();
+    stranger.readAll();
+    assertThat(root.read).noneMatch(WatchResponse::getCanceled);
+    assertThat(root.events()).isEqualTo(world.events());
+    assertThat(stranger.read).hasSize(2);
+    assertThat(stranger.read.get(1).getCancelReason()).endsWith("permission denied");
   }
 
   @Test
