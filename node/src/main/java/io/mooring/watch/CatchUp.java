@@ -178,8 +178,12 @@ final class CatchUp {
       return;
     }
     MvccEngine engine = hub.latestView().engine();
-    HistoryReader reader = new HistoryReader(engine, limits, pin.held(), group, hub.revision());
-    if (!readers.offer(() -> read(reader, group))) {
+    PinRegistry.Pin own = pin.newPin(engine, group.nextRevision, hub.loop().nowNs());
+    HistoryReader reader = new HistoryReader(engine, limits, own, group, hub.revision());
+    if (!readers.offer(() -> read(reader, own, group))) {
+      if (own != null) {
+        own.close();
+      }
       retryLater(group);
     }
   }
@@ -199,12 +203,12 @@ final class CatchUp {
     if (found.size() == limits.sliceRevisions()) {
       to = found.get(found.size() - 1).revision();
     }
-    return new Slice(group.nextRevision, to, Slice.NOTHING_COMPACTED, found);
+    return new Slice(group.nextRevision, to, Horizon.UNLIMITED, found);
   }
 
   /** Runs on a reader thread. */
-  private void read(HistoryReader reader, Group group) {
-    try {
+  private void read(HistoryReader reader, PinRegistry.@Nullable Pin own, Group group) {
+    try (own) {
       Slice slice = reader.read();
       hub.loop().execute(() -> new Delivery(group, slice).run());
     } catch (Throwable fault) {
@@ -457,20 +461,21 @@ final class CatchUp {
 
     /** Cancels the watchers that missed compacted events, before they get any later one (W6). */
     private void cancelCompacted() {
-      long compactRevision = slice.compactRevision();
-      if (group.nextRevision >= compactRevision) {
+      Horizon horizon = slice.horizon();
+      if (horizon.serves(group.nextRevision, group.wantsPrevKv())) {
         return;
       }
       List<Watcher> compacted = new ArrayList<>();
       group.members.visitAll(
           watcher -> {
-            if (Math.max(watcher.minRevision(), group.nextRevision) < compactRevision) {
+            long position = Math.max(watcher.minRevision(), group.nextRevision);
+            if (!horizon.serves(position, watcher.spec().prevKv())) {
               compacted.add(watcher);
             }
           });
       for (Watcher watcher : compacted) {
         group.remove(watcher);
-        watcher.session().cancelCompacted(watcher, compactRevision);
+        watcher.session().cancelCompacted(watcher, horizon.compactRevision());
       }
     }
 

@@ -40,19 +40,15 @@ final class HistoryReader {
    *
    * @param from first revision covered
    * @param to last revision covered, at least {@code from}
-   * @param compactRevision events below this revision may be missing
+   * @param horizon tells for which watchers the events are complete
    * @param revisions the revisions with events, ascending
    */
-  record Slice(long from, long to, long compactRevision, List<RevisionEvents> revisions) {
-
-    /** Compact revision of a slice that is complete whatever was compacted. */
-    static final long NOTHING_COMPACTED = -1;
-  }
+  record Slice(long from, long to, Horizon horizon, List<RevisionEvents> revisions) {}
 
   /**
    * Prepares a read, on the hub's loop.
    *
-   * @param pin pin at or below the group's position, or null
+   * @param pin stays open until the read has ended; null if there is none
    * @param group watchers to read for
    * @param to last revision to read; the engine has it
    */
@@ -76,11 +72,10 @@ final class HistoryReader {
     try (Snapshot snapshot = engine.snapshot()) {
       long newest = snapshot.state().revision();
       Check.that(newest >= to, "the engine is behind the hub (W2)", newest, to);
-      long compactRevision = snapshot.state().compactRevision();
-      long firstReadable = firstReadable(compactRevision);
-      long first = Math.max(from, firstReadable);
+      Horizon horizon = Horizon.of(engine, snapshot, pin);
+      long first = Math.max(from, horizon.oldest());
       if (first > to) {
-        return new Slice(from, to, compactRevision, List.of());
+        return new Slice(from, to, horizon, List.of());
       }
       long last = to;
       try (ChangeCursor changes = snapshot.changes(first, to)) {
@@ -100,31 +95,20 @@ final class HistoryReader {
           rows++;
           ByteBuffer key = changes.key();
           if (interest.contains(key)) {
-            add(snapshot, copy(key), changes, firstReadable);
+            add(snapshot, copy(key), changes, horizon);
           }
         }
       }
       endRevision();
-      return new Slice(from, last, firstReadable(compactRevision), revisions);
+      return new Slice(from, last, Horizon.of(engine, snapshot, pin), revisions);
     }
   }
 
-  /**
-   * Returns the first revision from which no event is missing. A pin that is broken by now may not
-   * have kept what was read.
-   */
-  private long firstReadable(long compactRevision) {
-    return pin == null || pin.broken() || !pin.isOf(engine)
-        ? compactRevision
-        : Math.min(compactRevision, pin.revision());
-  }
-
-  private void add(Snapshot snapshot, byte[] key, ChangeCursor changes, long firstReadable) {
+  private void add(Snapshot snapshot, byte[] key, ChangeCursor changes, Horizon horizon) {
     byte[] previous = null;
     boolean creation = !changes.tombstone() && changes.createRevision() == currentRevision;
-    long before = currentRevision - 1;
-    if (prevKv && !creation && before >= Math.max(1, firstReadable)) {
-      Version version = snapshot.get(key, before, true);
+    if (prevKv && !creation && horizon.hasPreviousOf(currentRevision)) {
+      Version version = snapshot.get(key, currentRevision - 1, true);
       previous = version == null ? null : version.payload();
     }
     ChangeEvent event =

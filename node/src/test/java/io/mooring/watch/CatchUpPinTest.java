@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.testing.Covers;
+import io.mooring.sim.ConfigBuilder;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,10 +28,7 @@ class CatchUpPinTest {
     world =
         new HubWorld(
             7, directory, WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600 * SECOND_NS));
-    for (int i = 0; i < 200; i++) {
-      world.apply.execute(() -> world.writeBatch(1, 4));
-      world.sim.runReady();
-    }
+    write(200);
     assertThat(world.compactRevision).as("the seed compacts").isPositive();
   }
 
@@ -60,6 +59,80 @@ class CatchUpPinTest {
             .toList();
     assertThat(seen).isEqualTo(expected);
     assertThat(world.pins.count()).as("pins after catching up").isZero();
+  }
+
+  @Test
+  @Covers("P15")
+  void compactionWhileCatchingUpLosesNoPreviousValue() {
+    world = new HubWorld(7, directory.resolve("short slices"), shortSlices());
+    world.compacts = false;
+    write(100);
+    FakeWatchStream stream = new FakeWatchStream(Integer.MAX_VALUE);
+    WatchSpec spec = new WatchSpec(1, HubWorld.ALL_KEYS, 20, false, false, true, false, false);
+    world.client.execute(
+        () -> {
+          world.hub.open(stream).create(spec);
+          world.compactNext = world.revision;
+          world.writeBatch(1, 4);
+        });
+    world.sim.advance(SECOND_NS);
+    WatchChecker checker = check(stream, spec);
+    assertThat(checker.canceled()).isFalse();
+  }
+
+  @Test
+  @Covers({"P11", "W6"})
+  void aQueuedReadKeepsItsHistoryWhenTheSharedPinIsReleased() {
+    world = new HubWorld(7, directory.resolve("queued"), shortSlices());
+    world.compacts = false;
+    write(100);
+    List<Runnable> queued = new ArrayList<>();
+    world.queuedReads = queued;
+    FakeWatchStream stream = new FakeWatchStream(Integer.MAX_VALUE);
+    WatchSpec spec = HubWorld.watch(1, HubWorld.ALL_KEYS, 20);
+    world.client.execute(() -> world.hub.open(stream).create(spec));
+    world.sim.advance(CatchUpPin.HOLD_NS + SECOND_NS);
+    assertThat(queued).hasSize(1);
+    // A second watcher makes the hub look at its pin.
+    world.client.execute(
+        () ->
+            world
+                .hub
+                .open(new FakeWatchStream(9))
+                .create(HubWorld.watch(1, HubWorld.ALL_KEYS, 90)));
+    world.sim.runReady();
+    world.compactNext = world.revision;
+    write(1);
+    world.queuedReads = null;
+    queued.forEach(world.reader::execute);
+    world.sim.advance(SECOND_NS);
+    check(stream, spec);
+    assertThat(stream.taken().get(1).getEvents(0).getKv().getModRevision()).isEqualTo(20);
+    assertThat(stream.taken())
+        .filteredOn(WatchResponse::getCanceled)
+        .allMatch(canceled -> canceled.getCompactRevision() == world.compactRevision);
+    assertThat(world.pins.count()).isZero();
+  }
+
+  private static WatchLimits shortSlices() {
+    return ConfigBuilder.from(WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600 * SECOND_NS))
+        .with(WatchLimits::sliceRevisions, 3)
+        .build();
+  }
+
+  private void write(int batches) {
+    for (int i = 0; i < batches; i++) {
+      world.apply.execute(() -> world.writeBatch(1, 4));
+      world.sim.runReady();
+    }
+  }
+
+  private WatchChecker check(FakeWatchStream stream, WatchSpec spec) {
+    WatchChecker checker = new WatchChecker(world, "watcher", spec);
+    stream.take(Integer.MAX_VALUE);
+    stream.taken().forEach(checker::accept);
+    checker.finish();
+    return checker;
   }
 
   /** After any failure of a read, even an Error, its watchers must not wait for ever. */
@@ -96,13 +169,12 @@ class CatchUpPinTest {
   @Test
   void thePinOfAnUnchangedPositionIsReleased() {
     CatchUpPin pin = new CatchUpPin(world.pins);
-    long start = world.revision - 2;
+    long start = world.revision;
     pin.follow(world.engine, start, 0);
-    assertThat(world.pins.lowest()).isEqualTo(start);
+    assertThat(world.pins.lowest()).isEqualTo(start - 1);
     pin.follow(world.engine, start, 20 * SECOND_NS);
-    assertThat(world.pins.lowest()).isEqualTo(start);
+    assertThat(world.pins.lowest()).isEqualTo(start - 1);
     pin.follow(world.engine, start, CatchUpPin.HOLD_NS);
-    assertThat(pin.held()).isNull();
     assertThat(world.pins.count()).isZero();
   }
 
@@ -114,9 +186,9 @@ class CatchUpPinTest {
     world.compactNext = world.revision;
     world.writeBatch(1, 4);
     pin.follow(world.engine, start + 10, 20 * SECOND_NS);
-    assertThat(world.pins.lowest()).isEqualTo(start + 10);
+    assertThat(world.pins.lowest()).isEqualTo(start + 9);
     pin.follow(world.engine, start + 15, 40 * SECOND_NS);
-    assertThat(world.pins.lowest()).isEqualTo(start + 15);
+    assertThat(world.pins.lowest()).isEqualTo(start + 14);
     assertThat(world.pins.count()).isEqualTo(1);
     pin.follow(world.engine, CatchUpPin.NO_POSITION, 41 * SECOND_NS);
     assertThat(world.pins.count()).isZero();
@@ -128,7 +200,6 @@ class CatchUpPinTest {
     world.writeBatch(1, 4);
     CatchUpPin pin = new CatchUpPin(world.pins);
     pin.follow(world.engine, 2, 0);
-    assertThat(pin.held()).isNull();
     assertThat(world.pins.count()).isZero();
   }
 
@@ -141,6 +212,6 @@ class CatchUpPinTest {
     world.compactNext = world.revision;
     world.writeBatch(1, 4);
     pin.follow(world.engine, start + 1, CatchUpPin.HOLD_NS + 2);
-    assertThat(pin.held()).isNull();
+    assertThat(world.pins.count()).isZero();
   }
 }

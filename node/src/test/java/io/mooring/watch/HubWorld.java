@@ -26,8 +26,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,12 @@ public final class HubWorld {
 
   /** Whether some of the batches compact. */
   public boolean compacts = true;
+
+  /** Every revision that the store was compacted at. */
+  final Set<Long> compactions = new HashSet<>();
+
+  /** Collects the reads instead of running them; null while the reader works. */
+  @Nullable List<Runnable> queuedReads;
 
   long revision = 1;
   long compactRevision = -1;
@@ -92,7 +100,11 @@ public final class HubWorld {
                 return false;
               }
               reads++;
-              reader.execute(task);
+              if (queuedReads == null) {
+                reader.execute(task);
+              } else {
+                queuedReads.add(task);
+              }
               return true;
             },
             pins,
@@ -201,6 +213,7 @@ public final class HubWorld {
       compactRevision = Math.max(compactRevision, revision - random.nextInt(20));
     }
     compactRevision = Math.max(compactRevision, compactNext);
+    compactions.add(compactRevision);
     batch.commit(++appliedIndex, 3, revision, compactRevision);
     while (engine.maintain()) {
       // reclaims at once, so that a read of compacted revisions fails

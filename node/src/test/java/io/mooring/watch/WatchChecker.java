@@ -125,9 +125,9 @@ final class WatchChecker {
     } else if (event.hasPrevKv()) {
       assertThat(event.getPrevKv()).as("P15 %s", name).isEqualTo(prev);
     } else {
-      assertThat(change.revision() - 1)
-          .as("P15 %s: previous value left out though not compacted", name)
-          .isLessThan(world.compactRevision);
+      assertThat(world.compactions)
+          .as("P15 %s: only an event at the compact revision may lack its previous value", name)
+          .contains(change.revision());
     }
   }
 
