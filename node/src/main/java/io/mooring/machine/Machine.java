@@ -387,7 +387,7 @@ public final class Machine {
    */
   private Outcome expire(WriteBatch batch, long term, ExpireLeases request, Effects effects) {
     if (request.getTerm() != term) {
-      return Outcome.done(revision);
+      return Outcome.refused(revision, EtcdError.LEADER_CHANGED);
     }
     int deleted = 0;
     for (long leaseId : request.getIdsList()) {
@@ -405,11 +405,16 @@ public final class Machine {
     return Outcome.done(revision);
   }
 
+  /**
+   * Stores remaining TTLs. An entry that was proposed again in a later term is refused, so that its
+   * proposer does not answer a renewal that relies on it (P18).
+   */
   private Outcome checkpoint(
       WriteBatch batch, long term, CheckpointLeases request, Effects effects) {
-    if (request.getTerm() == term) {
-      leases.checkpoint(batch, request, effects);
+    if (term != request.getTerm()) {
+      return Outcome.refused(revision, EtcdError.LEADER_CHANGED);
     }
+    leases.checkpoint(batch, request, effects);
     return Outcome.done(revision);
   }
 
