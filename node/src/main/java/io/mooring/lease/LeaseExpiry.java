@@ -15,7 +15,6 @@ import io.mooring.machine.lease.LeaseTable;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
-import it.unimi.dsi.fastutil.longs.Long2ObjectOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -222,14 +221,16 @@ public final class LeaseExpiry implements LeaseSink {
    * Waits until an expired lease has been revoked.
    *
    * @param caller the event loop on which the future completes
-   * @return 0, the TTL that a late renewal returns; fails if the revocation takes too long
+   * @param term of this member when it requested the renewal that came too late
+   * @return 0, the TTL that a late renewal returns. Fails if the revocation takes too long, and
+   *     with "leader changed" after that term, since the next leader starts the lease again.
    */
-  public Future<Long> gone(Loop caller, long leaseId) {
+  public Future<Long> gone(Loop caller, long leaseId, long term) {
     Reply<Long> reply = Reply.on(caller);
     loop.execute(
         () -> {
           if (consensus.view().leases().contains(leaseId)) {
-            revocationWaiters.add(leaseId, loop.nowNs() + timing.requestTimeoutNs(), reply);
+            revocationWaiters.add(leaseId, term, loop.nowNs() + timing.requestTimeoutNs(), reply);
           } else {
             replies.succeed(reply, 0L);
           }
@@ -262,7 +263,7 @@ public final class LeaseExpiry implements LeaseSink {
       }
     }
     long nowNs = loop.nowNs();
-    revocationWaiters.sweep(nowNs, consensus.view().leases());
+    revocationWaiters.sweep(nowNs, consensus.status().term(), consensus.view().leases());
     failStrandedRequests(nowNs);
     replies.flush();
     loop.timer(timing.tickNs(), this::tick);
@@ -352,7 +353,7 @@ public final class LeaseExpiry implements LeaseSink {
                 lessor.renewalsStalled(); // by a disk that hung, or by the network
               }
               if (proof.failed()) {
-                fail(batch, proof.cause());
+                extendAndFail(batch, term, proof.cause());
                 proofEnded();
               } else if (consensus.status().term() != term) {
                 waitAgain(batch); // the proof belongs to a term that has ended
@@ -422,15 +423,20 @@ public final class LeaseExpiry implements LeaseSink {
 
   private void clearCheckpointsAndServe(List<Long> toClear, ArrayDeque<Request> batch) {
     long term = lessor.term();
+    batch.forEach(request -> lessor.pin(request.ids));
     lessor
         .clearCheckpoints(toClear)
         .onComplete(
             done -> {
+              if (term == lessor.term()) {
+                batch.forEach(request -> lessor.unpin(request.ids));
+              }
               if (done.failed()) {
-                fail(batch, done.cause());
+                extendAndFail(batch, term, done.cause());
               } else if (term != lessor.term()) {
                 waitAgain(batch);
               } else {
+                lessor.observePause();
                 batch.forEach(request -> serve(request, lessor.slots(request.ids)));
               }
               replies.flush();
@@ -519,6 +525,24 @@ public final class LeaseExpiry implements LeaseSink {
     }
   }
 
+  /**
+   * Fails requests that this leader could not serve. The renewals among them move their deadlines
+   * all the same: they came in time, and the repeated ones may not.
+   */
+  private void extendAndFail(ArrayDeque<Request> batch, long term, Throwable cause) {
+    if (term == lessor.term()) {
+      lessor.observePause();
+      for (Request request : batch) {
+        if (request.kind == Kind.RENEW) {
+          for (int slot : lessor.slots(request.ids)) {
+            lessor.extend(slot, request.requestedNs);
+          }
+        }
+      }
+    }
+    fail(batch, cause);
+  }
+
   private void fail(ArrayDeque<Request> batch, Throwable cause) {
     batch.forEach(request -> replies.fail(request.reply, cause));
   }
@@ -544,73 +568,6 @@ public final class LeaseExpiry implements LeaseSink {
         all.remove();
         replies.fail(request.reply, reason.exception());
       }
-    }
-  }
-
-  /** Callers that wait until an expired lease has been revoked; their number is bounded. */
-  private static final class RevocationWaiters {
-
-    private record Waiter(long deadlineNs, Reply<Long> reply) {}
-
-    private final ReplyBatch replies;
-    private final int capacity;
-    private final Long2ObjectOpenHashMap<List<Waiter>> byLease = new Long2ObjectOpenHashMap<>();
-    private int count;
-
-    RevocationWaiters(ReplyBatch replies, int capacity) {
-      this.replies = replies;
-      this.capacity = capacity;
-    }
-
-    void add(long leaseId, long deadlineNs, Reply<Long> reply) {
-      if (count == capacity) {
-        replies.fail(reply, EtcdError.TOO_MANY_REQUESTS.exception());
-        return;
-      }
-      count++;
-      byLease.computeIfAbsent(leaseId, id -> new ArrayList<>(1)).add(new Waiter(deadlineNs, reply));
-    }
-
-    void revoked(long leaseId) {
-      List<Waiter> waiters = byLease.remove(leaseId);
-      if (waiters != null) {
-        count -= waiters.size();
-        waiters.forEach(waiter -> replies.succeed(waiter.reply, 0L));
-      }
-    }
-
-    /**
-     * Fails expired waiters, and completes those whose lease is gone although its change is lost.
-     */
-    void sweep(long nowNs, LeaseTable table) {
-      if (count == 0) {
-        return;
-      }
-      for (long leaseId : byLease.keySet().toLongArray()) {
-        if (!table.contains(leaseId)) {
-          revoked(leaseId);
-        }
-      }
-      for (List<Waiter> waiters : byLease.values()) {
-        waiters.removeIf(
-            waiter -> {
-              boolean expired = nowNs - waiter.deadlineNs >= 0;
-              if (expired) {
-                count--;
-                replies.fail(waiter.reply, EtcdError.TIMEOUT.exception());
-              }
-              return expired;
-            });
-      }
-      byLease.values().removeIf(List::isEmpty);
-    }
-
-    void failAll(WireError reason) {
-      for (List<Waiter> waiters : byLease.values()) {
-        waiters.forEach(waiter -> replies.fail(waiter.reply, reason.exception()));
-      }
-      byLease.clear();
-      count = 0;
     }
   }
 }

@@ -13,6 +13,7 @@ import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.raft.Consensus;
 import io.vertx.core.Future;
+import it.unimi.dsi.fastutil.longs.Long2IntOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,9 +49,6 @@ final class Lessor {
   /** A remaining TTL has been proposed, and may be replicated. */
   private static final int CHECKPOINTED = 2;
 
-  /** A renewal is resetting the replicated TTL; no new checkpoint may be proposed behind it. */
-  private static final int CLEARING_CHECKPOINT = 4;
-
   /** The lease has been renewed in this term. */
   static final int RENEWED = 8;
 
@@ -71,6 +69,9 @@ final class Lessor {
   private final BatchSize batchSize;
   private final DeadlineQueue queue = new DeadlineQueue();
   private final ExpiryGuard guard;
+
+  /** Number of renewals that wait for {@link #clearCheckpoints}, by lease id. */
+  private final Long2IntOpenHashMap pinned = new Long2IntOpenHashMap();
 
   /** The term in which this member leads and keeps deadlines; 0 while it does not. */
   private long term;
@@ -165,6 +166,7 @@ final class Lessor {
     term = 0;
     loading = null;
     queue.clear();
+    pinned.clear();
     guard.reset();
   }
 
@@ -192,6 +194,7 @@ final class Lessor {
     if (loading != from) {
       return; // another term has begun, or another load
     }
+    observePause();
     View view = consensus.view();
     for (int i = 0; i < timing.turnLeases(); i++) {
       if (!from.next()) {
@@ -232,6 +235,7 @@ final class Lessor {
    */
   void granted(@Nullable Lease current) {
     if (term != 0 && current != null && queue.find(current) == DeadlineQueue.NOT_FOUND) {
+      observePause();
       add(current, 0);
     }
   }
@@ -288,6 +292,18 @@ final class Lessor {
    *     LeaseExpiry#EXPIRING}
    */
   long renew(int slot, long requestedNs) {
+    long ttlSeconds = extend(slot, requestedNs);
+    if (ttlSeconds > 0) {
+      meter.renewed.increment();
+    }
+    return ttlSeconds;
+  }
+
+  /**
+   * Moves the deadline of a lease like {@link #renew}. This alone needs no proof of leadership,
+   * since it guarantees nothing to a client.
+   */
+  long extend(int slot, long requestedNs) {
     if (slot == DeadlineQueue.NOT_FOUND) {
       return 0;
     }
@@ -308,7 +324,6 @@ final class Lessor {
       queue.extend(slot, deadlineNs);
     }
     queue.dueBy(slot, guard.lookNs(slot));
-    meter.renewed.increment();
     return ttlSeconds;
   }
 
@@ -322,16 +337,18 @@ final class Lessor {
     return remainingNs < 0 && guard.holds(slot, nowNs) ? 0 : remainingNs;
   }
 
-  /** Returns whether a remaining TTL of a lease may be replicated. */
+  /** Returns whether a lease that can still be renewed may have a replicated remaining TTL. */
   boolean hasCheckpoint(int slot) {
-    return slot != DeadlineQueue.NOT_FOUND && queue.has(slot, CHECKPOINTED);
+    return slot != DeadlineQueue.NOT_FOUND
+        && queue.has(slot, CHECKPOINTED)
+        && !queue.has(slot, REVOKING);
   }
 
   /**
    * Moves all deadlines by the time for which this process has stood still: a signal or a
    * hypervisor may have stopped it. Renewals that came in time may still be in the sockets, which
-   * the event loops of clients read only now. Called before anything is decided by a deadline, at
-   * least once in each tick.
+   * the event loops of clients read only now. Called before a deadline is set or anything is
+   * decided by one, at least once in each tick.
    */
   void observePause() {
     long nowNs = loop.nowNs();
@@ -435,7 +452,7 @@ final class Lessor {
         scheduleNextLook(slot, 0);
       } else if (queue.deadlineNs(slot) - nowNs > 0) {
         checkpoint(slot, lease, nowNs, checkpoints);
-      } else if (queue.has(slot, CLEARING_CHECKPOINT)) {
+      } else if (pinned.containsKey(id)) {
         queue.dueAt(slot, nowNs + timing.tickNs()); // a renewal that came in time is in progress
       } else {
         mustWait = !expire(slot, nowNs);
@@ -526,7 +543,7 @@ final class Lessor {
     // Rounded up: a replicated TTL may be too long, but never too short.
     long remainingSeconds = (remainingNs + seconds(1) - 1) / seconds(1);
     boolean wanted = !renewedRecently && remainingSeconds < lease.effectiveSeconds();
-    boolean mustWait = checkpointInFlight || queue.has(slot, CLEARING_CHECKPOINT);
+    boolean mustWait = checkpointInFlight || pinned.containsKey(lease.id());
     if (wanted && !mustWait) {
       checkpoints.add(
           LeaseCheckpoint.newBuilder().setID(lease.id()).setRemainingTTL(remainingSeconds).build());
@@ -561,42 +578,54 @@ final class Lessor {
   }
 
   /**
-   * Resets the replicated TTLs of leases that are about to be renewed.
+   * Keeps leases from expiring and from getting a checkpoint until {@link #unpin}, because their
+   * renewal has to wait. A checkpoint would have the time from before the renewal (P18).
+   */
+  void pin(long[] leaseIds) {
+    for (long id : leaseIds) {
+      pinned.addTo(id, 1);
+    }
+  }
+
+  /** Reverts one {@link #pin} of this term. */
+  void unpin(long[] leaseIds) {
+    for (long id : leaseIds) {
+      if (pinned.addTo(id, -1) == 1) {
+        pinned.remove(id);
+      }
+    }
+  }
+
+  /**
+   * Resets the replicated TTLs of {@link #pin pinned} leases that are about to be renewed.
    *
-   * @return succeeds when the whole TTL of each lease counts again
+   * @return succeeds when the whole TTL of each lease counts again; fails with "leader changed" if
+   *     the entry was committed in another term
    */
   Future<Void> clearCheckpoints(List<Long> ids) {
     Check.that(term != 0, "a checkpoint without leading (P21)", term);
     List<LeaseCheckpoint> cleared = new ArrayList<>(ids.size());
     for (long id : ids) {
       cleared.add(LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(0).build());
-      setFlag(id, CLEARING_CHECKPOINT, true);
     }
     long proposedIn = term;
     return propose(checkpointCommand(cleared))
-        .eventually(
-            () -> {
-              if (proposedIn == term) {
-                ids.forEach(id -> setFlag(id, CLEARING_CHECKPOINT, false));
-              }
-              return Future.succeededFuture();
-            })
         .compose(
             outcome -> {
               if (outcome.refusal() != null) {
                 return Future.failedFuture(outcome.refusal().exception());
               }
               if (proposedIn == term) {
-                ids.forEach(id -> setFlag(id, CHECKPOINTED, false));
+                ids.forEach(this::checkpointCleared);
               }
               return Future.succeededFuture();
             });
   }
 
-  private void setFlag(long leaseId, int flag, boolean value) {
+  private void checkpointCleared(long leaseId) {
     int slot = queue.find(leaseId);
     if (slot != DeadlineQueue.NOT_FOUND) {
-      queue.set(slot, flag, value);
+      queue.set(slot, CHECKPOINTED, false);
     }
   }
 

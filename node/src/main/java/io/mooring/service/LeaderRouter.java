@@ -72,6 +72,11 @@ public final class LeaderRouter {
     return isLeader(consensus, memberId);
   }
 
+  /** Returns the newest term that this member knows. */
+  long term() {
+    return consensus.status().term();
+  }
+
   /**
    * Retries a request until it is answered or times out.
    *
@@ -141,7 +146,8 @@ public final class LeaderRouter {
     call.loop.timer(RETRY_DELAY_NS, () -> attempt(call));
   }
 
-  private static boolean isDemotion(Throwable cause) {
+  /** Whether a request has failed because the member that had it does not lead any more. */
+  static boolean isDemotion(Throwable cause) {
     return cause instanceof EtcdException refusal && refusal.error() == EtcdError.LEADER_CHANGED;
   }
 

@@ -72,6 +72,7 @@ public final class LeaseClient {
       gathering = null;
     }
     messagesInFlight++;
+    long term = leaderRouter.term();
     long[] ids = renewals.toLongArray();
     List<Promise<Long>> waiting = renewing;
     renewals = new LongArrayList(ids.length);
@@ -92,16 +93,23 @@ public final class LeaseClient {
                 if (done.failed()) {
                   waiting.get(i).fail(done.cause());
                 } else {
-                  renewed(ids[i], done.result()[i], waiting.get(i));
+                  renewed(ids[i], term, done.result()[i], waiting.get(i));
                 }
               }
             });
   }
 
-  /** Completes a renewal. One that came after the deadline waits until the lease is revoked. */
-  private void renewed(long leaseId, long ttlSeconds, Promise<Long> promise) {
+  /**
+   * Completes a renewal. One that came after the deadline waits until the lease is revoked. If the
+   * leader changes first, the lease may live on, and the next leader gets the renewal.
+   */
+  private void renewed(long leaseId, long term, long ttlSeconds, Promise<Long> promise) {
     if (ttlSeconds == LeaseExpiry.EXPIRING) {
-      local.gone(loop, leaseId).onComplete(promise);
+      local
+          .gone(loop, leaseId, term)
+          .recover(
+              cause -> LeaderRouter.isDemotion(cause) ? renew(leaseId) : Future.failedFuture(cause))
+          .onComplete(promise);
     } else {
       promise.complete(ttlSeconds);
     }

@@ -226,7 +226,7 @@ class LeaseExpirySimTest {
         assertThat(world.view().leases().contains(id)).as("L6 %d", id).isFalse();
       } else {
         expiry
-            .gone(world.client, id)
+            .gone(world.client, id, world.term)
             .onSuccess(
                 gone -> assertThat(world.view().leases().contains(id)).as("L6 %d", id).isFalse());
       }
@@ -422,7 +422,7 @@ class LeaseExpirySimTest {
       settle(world, late);
       if (late.result()[0] == LeaseExpiry.EXPIRING) {
         waited++;
-        Future<Long> gone = member.expiry.gone(world.client, 9);
+        Future<Long> gone = member.expiry.gone(world.client, 9, world.term);
         settle(world, gone);
         assertThat(gone.succeeded()).isTrue();
       } else {

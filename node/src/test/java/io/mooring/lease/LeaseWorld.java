@@ -88,6 +88,9 @@ public final class LeaseWorld {
   public int mostExpiriesInFlight;
   public int faultPercent;
 
+  /** Whether consensus refuses all proposals. */
+  public boolean failsProposals;
+
   /** Whether all mailboxes for lease changes are full. */
   public boolean deltasLost;
 
@@ -246,7 +249,7 @@ public final class LeaseWorld {
         mostExpiriesInFlight = Math.max(mostExpiriesInFlight, ++expiriesInFlight);
         reply.promise().future().onComplete(done -> expiriesInFlight--);
       }
-      if (fault()) {
+      if (failsProposals || fault()) {
         reply.promise().fail(EtcdError.TOO_MANY_REQUESTS.exception());
         return reply.promise().future();
       }
@@ -255,10 +258,9 @@ public final class LeaseWorld {
       raft.timer(
           random.nextInt(20) * MS + extraProposalNs,
           () -> {
-            // After an entry of a later term, an entry of this term cannot be committed any more.
-            boolean lost = proposedIn < machine.appliedTerm();
-            Outcome outcome = lost ? null : apply(command, proposedIn);
-            if (answerLost || lost) {
+            // An entry that a later term has overtaken is proposed again in that term.
+            Outcome outcome = apply(command, Math.max(proposedIn, machine.appliedTerm()));
+            if (answerLost) {
               raft.timer(
                   Math.max(0, deadlineNs - sim.nowNs()),
                   () -> reply.promise().tryFail(EtcdError.TIMEOUT.exception()));
@@ -311,7 +313,7 @@ public final class LeaseWorld {
   }
 
   /** Applies a command at once, as an entry of a term. */
-  Outcome apply(Command command, long entryTerm) {
+  public Outcome apply(Command command, long entryTerm) {
     Recorder recorder = new Recorder();
     WriteBatch batch = engine.begin();
     Outcome outcome =

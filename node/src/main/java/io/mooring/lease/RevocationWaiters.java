@@ -1,0 +1,85 @@
+package io.mooring.lease;
+
+import io.mooring.error.EtcdError;
+import io.mooring.error.WireError;
+import io.mooring.eventloop.Reply;
+import io.mooring.eventloop.ReplyBatch;
+import io.mooring.machine.lease.LeaseTable;
+import it.unimi.dsi.fastutil.longs.Long2ObjectOpenHashMap;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Callers that wait until an expired lease has been revoked; their number is bounded. Confined to
+ * the event loop of {@link LeaseExpiry}.
+ */
+final class RevocationWaiters {
+
+  private record Waiter(long term, long deadlineNs, Reply<Long> reply) {}
+
+  private final ReplyBatch replies;
+  private final int capacity;
+  private final Long2ObjectOpenHashMap<List<Waiter>> byLease = new Long2ObjectOpenHashMap<>();
+  private int count;
+
+  RevocationWaiters(ReplyBatch replies, int capacity) {
+    this.replies = replies;
+    this.capacity = capacity;
+  }
+
+  void add(long leaseId, long term, long deadlineNs, Reply<Long> reply) {
+    if (count == capacity) {
+      replies.fail(reply, EtcdError.TOO_MANY_REQUESTS.exception());
+      return;
+    }
+    count++;
+    byLease
+        .computeIfAbsent(leaseId, id -> new ArrayList<>(1))
+        .add(new Waiter(term, deadlineNs, reply));
+  }
+
+  void revoked(long leaseId) {
+    List<Waiter> waiters = byLease.remove(leaseId);
+    if (waiters != null) {
+      count -= waiters.size();
+      waiters.forEach(waiter -> replies.succeed(waiter.reply, 0L));
+    }
+  }
+
+  /**
+   * Completes the waiters whose lease is gone although its change is lost, and fails those whose
+   * term or time is over.
+   */
+  void sweep(long nowNs, long term, LeaseTable table) {
+    if (count == 0) {
+      return;
+    }
+    for (long leaseId : byLease.keySet().toLongArray()) {
+      if (!table.contains(leaseId)) {
+        revoked(leaseId);
+      }
+    }
+    for (List<Waiter> waiters : byLease.values()) {
+      waiters.removeIf(waiter -> failIfOver(waiter, nowNs, term));
+    }
+    byLease.values().removeIf(List::isEmpty);
+  }
+
+  private boolean failIfOver(Waiter waiter, long nowNs, long term) {
+    if (waiter.term == term && nowNs - waiter.deadlineNs < 0) {
+      return false;
+    }
+    count--;
+    EtcdError reason = waiter.term == term ? EtcdError.TIMEOUT : EtcdError.LEADER_CHANGED;
+    replies.fail(waiter.reply, reason.exception());
+    return true;
+  }
+
+  void failAll(WireError reason) {
+    for (List<Waiter> waiters : byLease.values()) {
+      waiters.forEach(waiter -> replies.fail(waiter.reply, reason.exception()));
+    }
+    byLease.clear();
+    count = 0;
+  }
+}

@@ -1,0 +1,147 @@
+package io.mooring.lease;
+
+import static io.mooring.lease.LeaseWorld.MS;
+import static io.mooring.lease.LeaseWorld.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.testing.Covers;
+import io.mooring.base.Check;
+import io.mooring.error.EtcdError;
+import io.mooring.machine.Commands;
+import io.mooring.sim.ConfigBuilder;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Renewals that have to wait, and what happens to their leases meanwhile. */
+@SuppressWarnings("NullAway.Init") // start() sets the fields
+class RenewalTest {
+
+  private static final long LONG = 1;
+  private static final long OTHER = 2;
+  private static final long LONG_TTL_SECONDS = 600;
+
+  @TempDir Path directory;
+  private LeaseWorld world;
+  private LeaseWorld.Member leader;
+
+  /** Starts a leader that makes a checkpoint every 4 s, and has made one of the long lease. */
+  private void start(long tickNs) {
+    world = new LeaseWorld(1, directory);
+    leader =
+        world.member(
+            ConfigBuilder.from(LeaseWorld.timing())
+                .with(LeaseTiming::tickNs, tickNs)
+                .with(LeaseTiming::checkpointNs, 4 * SECOND)
+                .with(LeaseTiming::checkpointTtlSeconds, 120)
+                .build());
+    world.lead(1);
+    world.sim.advance(20 * SECOND);
+    grant(LONG, LONG_TTL_SECONDS);
+    world.sim.advance(10 * SECOND + 100 * MS);
+    assertThat(replicatedSeconds(LONG)).isLessThan(LONG_TTL_SECONDS);
+  }
+
+  private void grant(long id, long ttlSeconds) {
+    world.apply(Commands.grant(id, ttlSeconds), world.term);
+  }
+
+  private Future<long[]> renew(long... ids) {
+    return leader.expiry.renew(world.client, ids);
+  }
+
+  private long replicatedSeconds(long id) {
+    return Check.present(world.view().leases().get(id), "no such lease").effectiveSeconds();
+  }
+
+  @Test
+  @Covers({"P18", "L5"})
+  void aRenewalFailsIfItsCheckpointIsResetInAnotherTerm() {
+    start(SECOND); // the reset is applied before the tick that demotes the old leader
+    world.extraProposalNs = 400 * MS;
+    Future<long[]> renewal = renew(LONG);
+    world.sim.advance(50 * MS);
+    world.lead(2);
+    world.sim.advance(600 * MS);
+    assertThat(replicatedSeconds(LONG)).isLessThan(LONG_TTL_SECONDS);
+    assertThat(renewal.cause()).hasMessageContaining(EtcdError.LEADER_CHANGED.text());
+  }
+
+  @Test
+  @Covers("P18")
+  void aLeaseGetsNoCheckpointWhileItsRenewalWaitsForAnotherLease() {
+    start(100 * MS);
+    grant(OTHER, LONG_TTL_SECONDS);
+    world.sim.advance(3 * SECOND);
+    world.extraProposalNs = 2 * SECOND;
+    Future<long[]> renewal = renew(LONG, OTHER);
+    world.sim.advance(3_500 * MS);
+    assertThat(renewal.result()).containsOnly(LONG_TTL_SECONDS);
+    assertThat(replicatedSeconds(OTHER)).isEqualTo(LONG_TTL_SECONDS);
+  }
+
+  @Test
+  @Covers("P17")
+  void aLeaseDoesNotExpireWhileItsRenewalWaitsForAnotherLease() {
+    start(100 * MS);
+    grant(OTHER, 2);
+    world.sim.advance(1_500 * MS);
+    world.extraProposalNs = SECOND;
+    Future<long[]> renewal = renew(LONG, OTHER);
+    world.sim.advance(2 * SECOND);
+    assertThat(renewal.result()).containsExactly(LONG_TTL_SECONDS, 2);
+    assertThat(world.expired).isEmpty();
+  }
+
+  /** The first renewal fails. A checkpoint after the reset of the second would undo that one. */
+  @Test
+  @Covers("P18")
+  void aLeaseGetsNoCheckpointUntilAllOfItsRenewalsAreServed() {
+    start(100 * MS);
+    world.extraProposalNs = 3 * SECOND;
+    Future<long[]> slow = renew(LONG);
+    world.sim.advance(100 * MS);
+    world.failsProposals = true;
+    Future<long[]> failed = renew(LONG);
+    world.sim.advance(100 * MS);
+    world.failsProposals = false;
+    world.sim.advance(5_500 * MS);
+    assertThat(failed.failed()).isTrue();
+    assertThat(slow.result()).containsExactly(LONG_TTL_SECONDS);
+    assertThat(replicatedSeconds(LONG)).isEqualTo(LONG_TTL_SECONDS);
+  }
+
+  @Test
+  @Covers("P17")
+  void aRenewalThatCameInTimeKeepsItsLeaseAlthoughItFails() {
+    start(100 * MS);
+    grant(OTHER, 3);
+    world.holdProofs(true);
+    world.sim.advance(SECOND);
+    Future<long[]> failed = renew(LONG, OTHER);
+    world.sim.advance(7 * SECOND);
+    world.faultPercent = 100;
+    world.holdProofs(false);
+    world.sim.advance(200 * MS);
+    world.faultPercent = 0;
+    assertThat(failed.failed()).isTrue();
+
+    world.sim.advance(SECOND);
+    Future<long[]> repeated = renew(OTHER);
+    world.sim.advance(SECOND);
+    assertThat(repeated.result()).containsExactly(3);
+  }
+
+  @Test
+  @Covers("L10")
+  void aPauseOfTheLeaderIsNotAddedToALeaseThatItLearnsOfAfterwards() {
+    start(100 * MS);
+    for (long id = 10; id < 20; id++) { // the tick or the grant comes first, at random
+      leader.loop.pause(30 * SECOND);
+      grant(id, 5);
+      world.sim.advance(36 * SECOND);
+      assertThat(world.expired).contains(id);
+    }
+  }
+}
