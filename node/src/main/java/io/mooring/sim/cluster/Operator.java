@@ -90,13 +90,17 @@ final class Operator {
         answer -> counted("compaction", answer));
   }
 
-  private void handOver(Member asked) {
-    List<Member> all = world.members();
-    long to = all.get(random.nextInt(all.size())).id;
+  /** Asks a member to transfer its leadership, if it has it, to any other member. */
+  void handOver(Member asked) {
+    List<Member> others = world.members().stream().filter(other -> other != asked).toList();
+    if (others.isEmpty()) {
+      return;
+    }
+    long to = others.get(random.nextInt(others.size())).id;
     world.courier.ask(
         asked,
         (life, context) ->
-            life.raft.status().leaderId() == asked.id && to != asked.id
+            life.raft.status().leaderId() == asked.id
                 ? life.raft
                     .transfer(context.loop(), to, context.deadlineNs())
                     .map(done -> Boolean.TRUE)

@@ -13,6 +13,7 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.hash.StateHash;
+import io.mooring.machine.lease.Lease;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.CommandEntry;
@@ -221,6 +222,11 @@ final class ReferenceStore implements AutoCloseable {
   /** Returns all changes of keys so far, in order. */
   List<Change> changes() {
     return recorded.changes();
+  }
+
+  /** Returns a lease as it is committed, or null if it does not exist. */
+  @Nullable Lease lease(long leaseId) {
+    return machine.view(engine).leases().get(leaseId);
   }
 
   /** Returns when a lease ended, or null if it has not ended. */

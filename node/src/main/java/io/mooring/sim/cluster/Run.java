@@ -130,7 +130,9 @@ final class Run {
     world.members().forEach(world::start);
     world.clients.forEach(Client::start);
     world.followers.forEach(WatchingClient::start);
+    world.leases.start();
     world.leaseHolder.start();
+    world.longLeaseHolder.start();
     world.permissions.start();
     world.operator.start();
     world.trouble.start();
@@ -156,11 +158,12 @@ final class Run {
     world.leaseHolder.stop();
     world.followers.forEach(WatchingClient::stay);
     world.run(5 * Settings.SECOND);
+    world.longLeaseHolder.stop();
     world.clients.forEach(Client::stop);
     world.await(
         "every call ends", CONVERGE_NS, () -> world.clients.stream().noneMatch(Client::isOpen));
     world.await("members come and go", CONVERGE_NS, world.operator::settled);
-    world.await("leases end", CONVERGE_NS, world.leaseHolder::allGone);
+    world.await("leases end", CONVERGE_NS, world.leases::allGone);
     world.await("members agree", CONVERGE_NS, this::agreed);
     CommittedLog log = new CommittedLog(world.truth.changes());
     world.await("followers hear all", CONVERGE_NS, () -> heardAll(log));
@@ -203,7 +206,7 @@ final class Run {
     Report report = Verdicts.judge(history, log, List.of(), List.of());
     world.followers.forEach(follower -> follower.judge(log, report));
     wholeAppends(log, report);
-    report.judged("ended leases", world.leaseHolder.judge());
+    report.judged("ended leases", world.leases.judge());
     report.judged("hashes compared", world.truth.hashesCompared());
     report.judged("outcomes compared", world.truth.outcomesCompared());
     report.judged("recoveries", world.witness.recoveries());

@@ -43,7 +43,9 @@ final class World implements AutoCloseable {
   final Transport courier;
   final List<Client> clients = new ArrayList<>();
   final List<WatchingClient> followers = new ArrayList<>();
+  final LeaseHistory leases = new LeaseHistory(this);
   final LeaseHolder leaseHolder;
+  final LongLeaseHolder longLeaseHolder;
   final PermissionClient permissions;
   final Operator operator;
   final FaultInjector trouble;
@@ -100,6 +102,7 @@ final class World implements AutoCloseable {
     operator = new Operator(this);
     trouble = new FaultInjector(this);
     permissions = new PermissionClient(this);
+    longLeaseHolder = new LongLeaseHolder(this);
   }
 
   static String peerUrl(long id) {

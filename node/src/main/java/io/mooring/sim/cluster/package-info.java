@@ -23,10 +23,12 @@
  *
  *   Client           reads and writes keys and records each call
  *   WatchingClient   watches a prefix and records the events
- *   LeaseHolder      grants, renews and revokes leases
+ *   LeaseHolder      grants, renews and revokes short leases
+ *   LongLeaseHolder  renews long leases while leadership is transferred
  *   Operator         compacts, transfers leadership, and changes the membership
  *
  *   ReferenceStore   applies each committed entry and compares all members with the result
+ *   LeaseHistory     records the lease calls, and checks that no lease ends early
  *   RaftInvariants   checks the rules of Raft on each message, step and restart
  * </pre>
  */

@@ -328,6 +328,18 @@ enum Mutant {
       "machine.Machine",
       "if (request.getTerm() != term) {",
       "if (request.getTerm() > term) {"),
+  RENEWAL_IN_HAND_OVER(
+      "a renewal is answered although its reset of a checkpoint was ignored in the next term",
+      "P18",
+      "machine.Machine",
+      """
+      if (term != request.getTerm()) {
+        return Outcome.refused(revision, EtcdError.LEADER_CHANGED);
+      """,
+      """
+      if (term != request.getTerm()) {
+        return Outcome.done(revision);
+      """),
   RENEWAL_AFTER_REVOKE(
       "the renewal of a lease that has ended succeeds",
       "P20",

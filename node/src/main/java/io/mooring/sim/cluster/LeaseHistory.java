@@ -1,0 +1,248 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.error.EtcdError;
+import io.mooring.error.WireError;
+import io.mooring.machine.lease.Lease;
+import io.mooring.read.ReplyBuffer;
+import io.mooring.service.ReplyStream;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the lease calls of all simulated clients, records their answers, and checks that no lease
+ * gets less time than an answer has guaranteed. The checks use the simulator's time and allow for
+ * the drift of members' clocks.
+ */
+final class LeaseHistory {
+
+  private static final long CHECK_INTERVAL_NS = 200 * Settings.MS;
+
+  private final World world;
+  private final List<Granted> all = new ArrayList<>();
+  private long nextId = 1_000;
+
+  /** An answered grant or renewal. */
+  private record Renewal(long askedNs, long ttlSeconds) {}
+
+  LeaseHistory(World world) {
+    this.world = world;
+  }
+
+  /** Starts to check the checkpoints that leaders replicate. */
+  void start() {
+    all.forEach(Granted::checkReplicatedTtl);
+    world.courier.loop.timer(CHECK_INTERVAL_NS, this::start);
+  }
+
+  /** Asks any member for a lease; {@code granted} is called only if the grant is answered. */
+  void grant(long ttlSeconds, Consumer<Granted> granted) {
+    LeaseGrantRequest request =
+        LeaseGrantRequest.newBuilder().setID(nextId++).setTTL(ttlSeconds).build();
+    long askedNs = world.nowNs();
+    world.courier.call(
+        world.anyMember(),
+        (life, context) -> life.lease.grant(context, request),
+        LeaseGrantResponse.parser(),
+        answer -> {
+          if (answer.ok()) {
+            Granted lease = new Granted(request.getID());
+            all.add(lease);
+            lease.answered(askedNs, answer.get().getTTL());
+            granted.accept(lease);
+          }
+        });
+  }
+
+  /** Returns whether all leases have ended. */
+  boolean allGone() {
+    return all.stream().allMatch(lease -> lease.goneNs() != null);
+  }
+
+  /**
+   * Checks each ended lease against its renewals: no renewal came after the end, and the lease did
+   * not expire too early.
+   *
+   * @return the number of expired leases
+   */
+  long judge() {
+    long expired = 0;
+    for (Granted lease : all) {
+      Long goneNs = lease.goneNs();
+      if (goneNs != null) {
+        expired += lease.revoked ? 0 : 1;
+        lease.renewals.forEach(renewal -> lease.checkEnd(renewal, goneNs));
+      }
+    }
+    return expired;
+  }
+
+  /** Returns the earliest end of a lease that a renewal allows, on the fastest clock. */
+  private long guaranteedNs(Renewal renewal) {
+    long ttlNs = renewal.ttlSeconds * Settings.SECOND;
+    return renewal.askedNs + ttlNs - ttlNs / 1_000_000 * world.settings.driftPpm();
+  }
+
+  /** A lease whose grant has been answered. */
+  final class Granted {
+
+    final long id;
+    private final List<Renewal> renewals = new ArrayList<>();
+    private long guaranteedNs;
+    private long answeredNs;
+    private int attached;
+    private boolean revoked;
+
+    private Granted(long id) {
+      this.id = id;
+    }
+
+    /** Returns when the lease ended, or null if it exists. */
+    @Nullable Long goneNs() {
+      return world.truth.leaseGoneNs(id);
+    }
+
+    /** Returns when the last grant or renewal with a positive TTL was answered. */
+    long answeredNs() {
+      return answeredNs;
+    }
+
+    void attach(String key) {
+      PutRequest request =
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8(key))
+              .setValue(ByteString.copyFromUtf8("held by " + id + "/" + attached++))
+              .setLease(id)
+              .build();
+      world.courier.call(
+          world.anyMember(),
+          (life, context) -> life.kv.put(context, request),
+          PutResponse.parser(),
+          answer -> {});
+    }
+
+    void renew(Member asked) {
+      long askedNs = world.nowNs();
+      world.courier.call(
+          asked,
+          (life, context) -> {
+            OneReply reply = new OneReply();
+            life.lease
+                .keepAlive(context, reply)
+                .onRequest(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+            return reply.promise.future();
+          },
+          LeaseKeepAliveResponse.parser(),
+          answer -> {
+            if (answer.ok() && answer.get().getTTL() > 0) {
+              answered(askedNs, answer.get().getTTL());
+            }
+          });
+    }
+
+    /** Revokes the lease, and calls {@code done} whatever the answer is. */
+    void revoke(Runnable done) {
+      revoked = true;
+      LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
+      world.courier.call(
+          world.anyMember(),
+          (life, context) -> life.lease.revoke(context, request),
+          LeaseRevokeResponse.parser(),
+          answer -> done.run());
+    }
+
+    private void answered(long askedNs, long ttlSeconds) {
+      Renewal renewal = new Renewal(askedNs, ttlSeconds);
+      renewals.add(renewal);
+      guaranteedNs = Math.max(guaranteedNs, guaranteedNs(renewal));
+      answeredNs = world.nowNs();
+      checkReplicatedTtl();
+    }
+
+    /**
+     * Any member may become leader now, and would start the lease with its replicated TTL. So a TTL
+     * that is too short is a bug long before the lease ends, and whether or not leaders change.
+     */
+    private void checkReplicatedTtl() {
+      Lease stored = world.truth.lease(id);
+      if (stored != null) {
+        long missingNs = guaranteedNs - world.nowNs() - stored.effectiveSeconds() * Settings.SECOND;
+        that(
+            missingNs <= 0,
+            () ->
+                "P18 a new leader would end %s %d ms before its last answered renewal allows"
+                    .formatted(stored, missingNs / Settings.MS));
+      }
+    }
+
+    private void checkEnd(Renewal renewal, long goneNs) {
+      long livedNs = goneNs - renewal.askedNs;
+      that(livedNs >= 0, () -> "P20 lease " + id + " was renewed after its end: " + renewal);
+      that(
+          revoked || goneNs >= guaranteedNs(renewal),
+          () -> "P18 lease " + id + " lived " + livedNs + " ns after " + renewal);
+    }
+  }
+
+  /** A stream that ends with its first reply. */
+  private static final class OneReply implements ReplyStream {
+    final Promise<ReplyBuffer> promise = Promise.promise();
+
+    @Override
+    public void send(ReplyBuffer reply) {
+      if (!promise.tryComplete(reply)) {
+        reply.close();
+      }
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+      promise.tryFail(cause);
+    }
+
+    @Override
+    public void fail(WireError error) {
+      promise.tryFail(error.exception());
+    }
+
+    @Override
+    public void end() {
+      promise.tryFail(EtcdError.TIMEOUT.exception());
+    }
+
+    @Override
+    public boolean isClosed() {
+      return promise.future().isComplete();
+    }
+
+    @Override
+    public boolean full() {
+      return false;
+    }
+
+    @Override
+    public void onDrain(Runnable action) {}
+
+    @Override
+    public void onClose(Runnable action) {}
+
+    @Override
+    public void pauseRequests() {}
+
+    @Override
+    public void resumeRequests() {}
+  }
+}

@@ -1,0 +1,84 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.machine.lease.Lease;
+import io.mooring.sim.cluster.LeaseHistory.Granted;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * A client with long leases, which it renews only when a leader has replicated their remaining TTL.
+ * Such a renewal needs an entry in the log. The client renews in bursts, and has leadership
+ * transferred in the middle of each, so that these entries are proposed again in the next term.
+ */
+final class LongLeaseHolder {
+
+  private static final int LEASES = 12;
+  private static final int TTL_SECONDS = 30;
+
+  private static final long PAUSE_NS = 2 * Settings.SECOND;
+
+  private final World world;
+  private final SplittableRandom random;
+  private final List<Granted> leases = new ArrayList<>();
+  private boolean stopped;
+
+  LongLeaseHolder(World world) {
+    this.world = world;
+    this.random = world.random.split();
+  }
+
+  void start() {
+    world.courier.loop.timer(
+        random.nextLong(PAUSE_NS),
+        () -> {
+          if (!stopped) {
+            for (int i = leases.size(); i < LEASES; i++) {
+              world.leases.grant(TTL_SECONDS, this::keep);
+            }
+            renewSome();
+            start();
+          }
+        });
+  }
+
+  /** Revokes the leases, since a run would have to wait long for their expiry. */
+  void stop() {
+    stopped = true;
+    leases.forEach(this::revoke);
+  }
+
+  private void keep(Granted lease) {
+    leases.add(lease);
+    if (stopped) {
+      revoke(lease);
+    }
+  }
+
+  private void revoke(Granted lease) {
+    if (lease.goneNs() == null) {
+      lease.revoke(() -> world.courier.loop.timer(100 * Settings.MS, () -> revoke(lease)));
+    }
+  }
+
+  private void renewSome() {
+    Member leader = world.leader();
+    List<Granted> due = leases.stream().filter(this::hasCheckpoint).toList();
+    if (leader == null || due.isEmpty()) {
+      return;
+    }
+    long burstNs = 4 * world.settings.delayNs() + world.settings.diskNs();
+    for (Granted lease : due) {
+      if (random.nextInt(4) > 0) {
+        Member asked = random.nextInt(4) == 0 ? world.anyMember() : leader;
+        world.courier.loop.timer(random.nextLong(burstNs), () -> lease.renew(asked));
+      }
+    }
+    world.courier.loop.timer(burstNs * 3 / 4, () -> world.operator.handOver(leader));
+  }
+
+  private boolean hasCheckpoint(Granted lease) {
+    Lease stored = world.truth.lease(lease.id);
+    return stored != null && stored.remainingSeconds() > 0;
+  }
+}
