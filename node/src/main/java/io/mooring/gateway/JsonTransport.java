@@ -276,6 +276,15 @@ final class JsonTransport implements CallTransport {
     channel.reset();
   }
 
+  /** The rest of the request must be read, or its connection could carry no other one. */
+  @Override
+  public void closed() {
+    if (paused) {
+      paused = false;
+      channel.resume();
+    }
+  }
+
   @Override
   public boolean full() {
     return !replies.isEmpty() || channel.full();

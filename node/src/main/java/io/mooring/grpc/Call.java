@@ -37,21 +37,36 @@ public abstract class Call<Q extends MessageLite> {
   private final MethodStats stats;
   private final CallTransport transport;
   private final CallContext context;
+  private @Nullable WireError refusal;
+
+  /** Not null while the {@link LeaderGate} holds the call. */
+  private LeaderGate.@Nullable Waiter held;
+
   private boolean closed;
   private long beganNs;
   private Loop.@Nullable Timer deadlineTimer;
 
+  /**
+   * Creates the call.
+   *
+   * @param refusal what its metadata is refused with, or null
+   */
   Call(
       CallDispatcher calls,
       GrpcRoutes.Route<Q> route,
       CallTransport transport,
-      CallContext context) {
+      CallContext context,
+      @Nullable WireError refusal) {
     this.calls = calls;
     this.route = route;
     this.transport = transport;
     this.context = context;
+    this.refusal = refusal;
     this.stats = calls.stats().method(route.method());
   }
+
+  /** Called once before the first message, when {@link #refusal} is settled. */
+  abstract void onStart();
 
   /** Handles a request message. Not called after the call has closed. */
   abstract void onMessage(Q message);
@@ -72,15 +87,36 @@ public abstract class Call<Q extends MessageLite> {
    * Starts the call and its deadline. The transport calls this once, when it is ready to report
    * requests. The call may end before this returns.
    */
-  public void start() {
+  public final void start() {
     stats.callStarted();
     if (calls.stats().timed()) {
       beganNs = calls.loop().nowNs();
     }
     calls.opened(this);
+    if (closed) {
+      return; // the member is stopping
+    }
     if (context.deadlineNs() != CallContext.NO_DEADLINE) {
       deadlineTimer =
           calls.deadlines().at(context.deadlineNs(), () -> finish(EtcdError.DEADLINE_EXCEEDED));
+    }
+    if (refusal == null && context.requireLeader() && !calls.leaderGate().hasLeader()) {
+      held = this::released;
+      transport.pauseRequests();
+      calls.leaderGate().hold(held);
+    } else {
+      onStart();
+    }
+  }
+
+  private void released(boolean hasLeader) {
+    held = null;
+    if (!hasLeader) {
+      refusal = EtcdError.NO_LEADER;
+    }
+    onStart();
+    if (!closed) {
+      transport.resumeRequests();
     }
   }
 
@@ -162,6 +198,14 @@ public abstract class Call<Q extends MessageLite> {
 
   final CallContext context() {
     return context;
+  }
+
+  /**
+   * Returns why the call is refused for its metadata, or null. etcd's interceptors check this after
+   * the {@link LearnerGuard}.
+   */
+  final @Nullable WireError refusal() {
+    return refusal;
   }
 
   /** Writes one message of a stream. Takes over the reply. */
@@ -266,6 +310,9 @@ public abstract class Call<Q extends MessageLite> {
     }
     if (deadlineTimer != null) {
       deadlineTimer.cancel();
+    }
+    if (held != null) {
+      calls.leaderGate().cancel(held);
     }
     stats.callHandled(status);
     if (calls.stats().timed()) {

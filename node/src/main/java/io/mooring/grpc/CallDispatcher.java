@@ -13,7 +13,6 @@ import io.mooring.service.Credentials;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +26,7 @@ public final class CallDispatcher {
   private final int maxMessageBytes;
   private final GrpcRoutes routes;
   private final GrpcStats stats;
-  private final BooleanSupplier hasLeader;
+  private final LeaderGate leaderGate;
   private final UnreadReplies unreadReplies;
   private final Deadlines deadlines;
 
@@ -40,16 +39,12 @@ public final class CallDispatcher {
   private boolean draining;
 
   CallDispatcher(
-      Loop loop,
-      int maxMessageBytes,
-      GrpcRoutes routes,
-      GrpcStats stats,
-      BooleanSupplier hasLeader) {
+      Loop loop, int maxMessageBytes, GrpcRoutes routes, GrpcStats stats, LeaderGate leaderGate) {
     this.loop = loop;
     this.maxMessageBytes = maxMessageBytes;
     this.routes = routes;
     this.stats = stats;
-    this.hasLeader = hasLeader;
+    this.leaderGate = leaderGate;
     this.unreadReplies = new UnreadReplies(loop);
     this.deadlines = new Deadlines(loop);
   }
@@ -82,7 +77,8 @@ public final class CallDispatcher {
             ? CallContext.NO_DEADLINE
             : loop.nowNs() + metadata.timeoutNs();
     CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
-    return create(route, transport, context, refusal(metadata));
+    WireError refusal = metadata.clientVersionValid() ? null : EtcdError.INVALID_CLIENT_VERSION;
+    return create(route, transport, context, refusal);
   }
 
   private <Q extends MessageLite> Call<Q> create(
@@ -90,17 +86,6 @@ public final class CallDispatcher {
     return route.unary() != null
         ? new UnaryCall<>(this, route, transport, context, refusal)
         : new StreamCall<>(this, route, transport, context, refusal);
-  }
-
-  /**
-   * Returns why a call is refused for its metadata, or null. etcd's interceptors check this after
-   * the {@link LearnerGuard}, in the same order.
-   */
-  private @Nullable WireError refusal(CallMetadata metadata) {
-    if (!metadata.clientVersionValid()) {
-      return EtcdError.INVALID_CLIENT_VERSION;
-    }
-    return metadata.requireLeader() && !hasLeader.getAsBoolean() ? EtcdError.NO_LEADER : null;
   }
 
   /**
@@ -148,6 +133,10 @@ public final class CallDispatcher {
 
   Deadlines deadlines() {
     return deadlines;
+  }
+
+  LeaderGate leaderGate() {
+    return leaderGate;
   }
 
   LearnerGuard learnerGuard() {

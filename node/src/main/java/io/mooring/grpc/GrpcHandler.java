@@ -12,7 +12,6 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,15 +35,14 @@ public final class GrpcHandler {
    * Creates the handler of a loop.
    *
    * @param requests limits the request messages; shared by all loops of the member, like the stats
-   * @param hasLeader whether this member knows a leader now; must not block
    */
   public GrpcHandler(
       Loop loop,
       RequestBudget requests,
       GrpcRoutes routes,
       GrpcStats stats,
-      BooleanSupplier hasLeader) {
-    this.calls = new CallDispatcher(loop, requests.maxMessageBytes(), routes, stats, hasLeader);
+      LeaderGate leaderGate) {
+    this.calls = new CallDispatcher(loop, requests.maxMessageBytes(), routes, stats, leaderGate);
     this.requests = requests;
     this.routes = routes;
   }

@@ -15,7 +15,6 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
 
   private static final Runnable NOTHING = () -> {};
 
-  private final @Nullable WireError refusal;
   private Runnable onClose = NOTHING;
 
   /** Handles the requests of a bidirectional call; null for a call with one request. */
@@ -35,17 +34,15 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
       CallTransport transport,
       CallContext context,
       @Nullable WireError refusal) {
-    super(calls, route, transport, context);
-    this.refusal = refusal;
+    super(calls, route, transport, context, refusal);
   }
 
-  /** Also passes a bidirectional call to its service. Other calls wait for their request. */
+  /** Passes a bidirectional call to its service. Other calls wait for their request. */
   @Override
-  public void start() {
-    super.start();
+  void onStart() {
     WireError error = calls().learnerGuard().stream(route().method().path());
     if (error == null) {
-      error = refusal;
+      error = refusal();
     }
     if (error != null) {
       fail(error);

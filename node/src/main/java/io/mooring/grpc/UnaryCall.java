@@ -17,7 +17,6 @@ final class UnaryCall<Q extends MessageLite> extends Call<Q> {
   static final String DECODE_ERROR_PREFIX = "grpc: error unmarshalling request";
 
   private final GrpcRoutes.LongUnaryMethod<Q> method;
-  private final @Nullable WireError refusal;
   private boolean received;
 
   /**
@@ -32,10 +31,12 @@ final class UnaryCall<Q extends MessageLite> extends Call<Q> {
       CallTransport transport,
       CallContext context,
       @Nullable WireError refusal) {
-    super(calls, route, transport, context);
-    this.refusal = refusal;
+    super(calls, route, transport, context, refusal);
     this.method = Check.present(route.unary(), "route without a unary method");
   }
+
+  @Override
+  void onStart() {}
 
   @Override
   void onMessage(Q message) {
@@ -45,7 +46,7 @@ final class UnaryCall<Q extends MessageLite> extends Call<Q> {
     received = true;
     WireError error = calls().learnerGuard().unary(route().method().path(), message);
     if (error == null) {
-      error = refusal;
+      error = refusal();
     }
     if (error != null) {
       finish(error);

@@ -61,4 +61,9 @@ public interface Consensus {
 
   /** Term, leader and log positions of this member. Never blocks. */
   RaftStatus status();
+
+  /** For how long this member has known no leader; 0 exactly while it knows one. Never blocks. */
+  default long leaderlessNs() {
+    return status().leaderId() == 0 ? Long.MAX_VALUE : 0;
+  }
 }

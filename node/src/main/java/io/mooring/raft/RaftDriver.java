@@ -156,7 +156,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.fatal = fatal;
     this.appliedView = new AppliedViewSignal(loop, recovery.view(), () -> guarded(this::onApplied));
     this.membership = new MembershipSync(recovery.joining());
-    this.status = new RaftStatusPublisher(config.core().memberId(), transport, recovery);
+    this.status =
+        new RaftStatusPublisher(config.core().memberId(), transport, recovery, loop::nowNs);
     this.proposals = new ProposalQueue(config, replies);
     this.reads = new ReadQueue(config, replies, status.meter());
     this.leadershipTransfers = new LeadershipTransfers(replies);
@@ -316,6 +317,11 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   @Override
   public RaftStatus status() {
     return status.status().with(view().appliedIndex());
+  }
+
+  @Override
+  public long leaderlessNs() {
+    return status.leaderlessNs();
   }
 
   /**

@@ -6,21 +6,27 @@ import io.mooring.raft.core.Role;
 import io.mooring.raft.core.SoftState;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /** Publishes the state of consensus from the raft loop to all threads. */
 final class RaftStatusPublisher implements MemberLinks {
 
   private final long memberId;
   private final RaftTransport transport;
+  private final LongSupplier clockNs;
   private final RaftMeter meter = new RaftMeter();
 
   private volatile RaftStatus status;
+  private volatile long leaderLostNs;
   private volatile Map<Long, Long> matchIndexes = Map.of();
 
   /** Begins with the state of a member that has been opened and does not take part yet. */
-  RaftStatusPublisher(long memberId, RaftTransport transport, Recovery recovery) {
+  RaftStatusPublisher(
+      long memberId, RaftTransport transport, Recovery recovery, LongSupplier clockNs) {
     this.memberId = memberId;
     this.transport = transport;
+    this.clockNs = clockNs;
+    this.leaderLostNs = clockNs.getAsLong();
     SegmentLog log = recovery.log().opened();
     this.status =
         new RaftStatus(
@@ -34,6 +40,11 @@ final class RaftStatusPublisher implements MemberLinks {
 
   RaftStatus status() {
     return status;
+  }
+
+  /** See {@link Consensus#leaderlessNs}. */
+  long leaderlessNs() {
+    return status.leaderId() != 0 ? 0 : Math.max(1, clockNs.getAsLong() - leaderLostNs);
   }
 
   @Override
@@ -59,6 +70,9 @@ final class RaftStatusPublisher implements MemberLinks {
   /** Publishes the state after a turn. Raft loop. */
   void publish(Raft core, SoftState soft) {
     boolean change = soft.leaderId() != 0 && soft.leaderId() != status.leaderId();
+    if (soft.leaderId() == 0 && status.leaderId() != 0) {
+      leaderLostNs = clockNs.getAsLong(); // before the status, which readers check first
+    }
     status =
         new RaftStatus(
             soft.term(),

@@ -11,6 +11,7 @@ import io.mooring.grpc.EtcdRoutes;
 import io.mooring.grpc.GrpcHandler;
 import io.mooring.grpc.GrpcRoutes;
 import io.mooring.grpc.GrpcStats;
+import io.mooring.grpc.LeaderGate;
 import io.mooring.grpc.LearnerGuard;
 import io.mooring.grpc.RequestBudget;
 import io.mooring.http.BrowserGuard;
@@ -159,7 +160,7 @@ final class ClientApi {
             requests,
             routes(loop, readerOf(loop)),
             grpcStats,
-            () -> consensus.status().leaderId() != 0);
+            new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
     NodeConfig.Http http = core.config().http();
     Handler<HttpServerRequest> pages = httpOf(loop);
     if (http.gateway()) {

@@ -5,7 +5,8 @@ import io.mooring.raft.Consensus;
 
 /**
  * Ends a stream whose client requires a leader when there is none for a while: at the third check
- * in a row that finds no leader, as etcd does. On the stream's loop.
+ * in a row that finds no leader, as etcd does. The first election timeout without a leader does not
+ * count, because a follower of etcd has not noticed the loss by then. On the stream's loop.
  */
 final class LeaderWatchdog {
 
@@ -45,7 +46,7 @@ final class LeaderWatchdog {
     if (replies.isClosed()) {
       return;
     }
-    leaderlessChecks = consensus.status().leaderId() == 0 ? leaderlessChecks + 1 : 0;
+    leaderlessChecks = consensus.leaderlessNs() >= intervalNs ? leaderlessChecks + 1 : 0;
     if (leaderlessChecks == MAX_LEADERLESS_CHECKS) {
       replies.fail(EtcdError.NO_LEADER);
     } else {

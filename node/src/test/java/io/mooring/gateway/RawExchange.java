@@ -23,7 +23,7 @@ public final class RawExchange implements AutoCloseable {
   }
 
   /** Sends text as it is. */
-  void send(String text) {
+  public void send(String text) {
     try {
       socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {

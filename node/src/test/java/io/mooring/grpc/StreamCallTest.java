@@ -56,7 +56,8 @@ class StreamCallTest {
     GrpcRoutes routes =
         new GrpcRoutes(new LearnerGuard(() -> false))
             .bidi(WATCH, WatchRequest.parser(), (context, replies) -> request -> {});
-    CallDispatcher calls = new CallDispatcher(loop, 1_000, routes, new GrpcStats(), () -> true);
+    CallDispatcher calls =
+        new CallDispatcher(loop, 1_000, routes, new GrpcStats(), new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {
           if (method.getName().equals("closed")) {

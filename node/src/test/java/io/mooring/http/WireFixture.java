@@ -12,6 +12,7 @@ import io.mooring.gateway.JsonGateway;
 import io.mooring.grpc.GrpcHandler;
 import io.mooring.grpc.GrpcRoutes;
 import io.mooring.grpc.GrpcStats;
+import io.mooring.grpc.LeaderGate;
 import io.mooring.grpc.LearnerGuard;
 import io.mooring.grpc.RequestBudget;
 import io.mooring.tls.HandshakeLimit;
@@ -37,12 +38,14 @@ public final class WireFixture implements AutoCloseable {
 
   public static final int MAX_MESSAGE_BYTES = 2 << 20;
 
+  private static final long ELECTION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
+
   private final Vertx vertx;
   private final GrpcStats stats = new GrpcStats();
   private final ClientConnections connections;
   private final ClientServer server;
   private final ManagedChannel channel;
-  private volatile boolean hasLeader = true;
+  private volatile long leaderlessNs;
 
   public WireFixture(BiConsumer<GrpcRoutes, Loop> routesOf) throws Exception {
     this(2, routesOf, (vertx, loop) -> request -> request.response().setStatusCode(404).end());
@@ -82,7 +85,12 @@ public final class WireFixture implements AutoCloseable {
                   GrpcRoutes routes = new GrpcRoutes(new LearnerGuard(() -> learner));
                   routesOf.accept(routes, loop);
                   GrpcHandler handler =
-                      new GrpcHandler(loop, requests, routes, stats, () -> hasLeader);
+                      new GrpcHandler(
+                          loop,
+                          requests,
+                          routes,
+                          stats,
+                          new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS));
                   return new ClientHandlers(
                       handler,
                       new JsonGateway(handler.calls(), () -> false, httpOf.apply(vertx, loop)));
@@ -127,7 +135,12 @@ public final class WireFixture implements AutoCloseable {
   }
 
   public void hasLeader(boolean value) {
-    hasLeader = value;
+    leaderlessNs = value ? 0 : ELECTION_TIMEOUT_NS;
+  }
+
+  /** The leader has just been lost. Time stands still until {@link #hasLeader} decides. */
+  public void beginElection() {
+    leaderlessNs = 1;
   }
 
   /** Returns the descriptor of an RPC for grpc-java. */

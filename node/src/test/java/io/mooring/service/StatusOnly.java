@@ -7,6 +7,7 @@ import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -17,6 +18,10 @@ final class StatusOnly implements Consensus {
 
   long leader = 1;
   long lastIndex;
+
+  /** For how long the leader is missing while there is none. */
+  LongSupplier leaderlessNs = () -> Long.MAX_VALUE;
+
   private final Supplier<View> view;
 
   StatusOnly() {
@@ -33,6 +38,11 @@ final class StatusOnly implements Consensus {
   @Override
   public RaftStatus status() {
     return new RaftStatus(1, leader, lastIndex, lastIndex, lastIndex, 0);
+  }
+
+  @Override
+  public long leaderlessNs() {
+    return leader == 0 ? leaderlessNs.getAsLong() : 0;
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -100,6 +101,29 @@ class LeaderlessIT {
         put(plain);
         Awaitility.await().atMost(LIMIT).until(() -> patient.events == 1 && again.events == 1);
         assertThat(again.ended).isNotDone();
+      }
+    }
+  }
+
+  /** Followers drop a dead leader at once, which must not show as "no leader". */
+  @Test
+  @Tag("long")
+  void callsThatRequireALeaderSurviveItsCrash() {
+    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("memory"), 3)) {
+      int old = cluster.awaitLeader();
+      int port = cluster.clientPorts().get((old + 1) % 3);
+      try (RawClient strict = RawClient.requiringLeader(port, 20_000)) {
+        put(strict);
+        CompletableFuture<Void> failover =
+            CompletableFuture.runAsync(
+                () -> {
+                  cluster.kill9(old);
+                  cluster.awaitLeaderAmong((old + 1) % 3, (old + 2) % 3);
+                });
+        do {
+          assertThat(get(strict).getCode()).isEqualTo(Status.Code.OK);
+        } while (!failover.isDone());
+        failover.join();
       }
     }
   }
