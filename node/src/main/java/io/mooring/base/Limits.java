@@ -197,6 +197,19 @@ public final class Limits {
   /** Responses queued for all watch streams together; above it, 64 KiB for each stream. */
   public static final int WATCH_RESPONSE_BYTES_HEAP_PART = 8;
 
+  /**
+   * Watch responses above 64 KiB that wait for clients. Further ones wait in the engine, and a
+   * stream that takes none of its own for {@link #UNREAD_REPLY_SECONDS} is reset. The JSON gateway
+   * needs a response as a whole, so there a watcher with a larger one is canceled.
+   */
+  public static final int LARGE_WATCH_RESPONSES_HEAP_PART = 4;
+
+  /** Events of one revision that are kept in memory. More are read and sent in parts. */
+  public static final long WATCH_REVISION_BYTES = 4L << 20;
+
+  /** See {@link #WATCH_REVISION_BYTES}. */
+  public static final int WATCH_REVISION_BYTES_HEAP_PART = 128;
+
   // Writes
 
   /**

@@ -223,6 +223,23 @@ public abstract class Call<Q extends MessageLite> {
     }
   }
 
+  /** Writes a part of a stream's message, see {@link CallTransport#writePart}. Takes it over. */
+  final void writePart(ReplyBuffer part, int messageBytes) {
+    if (closed) {
+      part.close();
+      return;
+    }
+    if (messageBytes > 0) {
+      stats.messageSent();
+    }
+    calls.stats().bytesSent(part.size());
+    Future<Void> written = send(() -> transport.writePart(part.bytes(), messageBytes));
+    closeWhenWritten(part, written, null);
+    if (written.failed()) {
+      clientLeft();
+    }
+  }
+
   /** Writes the only message of a call and ends the call with status OK. Takes over the reply. */
   final void finish(ReplyBuffer reply) {
     if (closed) {
@@ -280,7 +297,8 @@ public abstract class Call<Q extends MessageLite> {
     return reply.needsClose() ? calls.unreadReplies().watch(this::resetUnread) : null;
   }
 
-  private void resetUnread() {
+  /** Ends the call at once, because its client does not take what was written. */
+  final void resetUnread() {
     LOG.debug("a client does not take its reply");
     transport.reset();
     clientLeft();

@@ -23,6 +23,20 @@ public interface CallTransport {
    */
   Future<Void> write(WireBuffer message);
 
+  /** Whether the transport has {@link #writePart}. */
+  default boolean writesParts() {
+    return false;
+  }
+
+  /**
+   * Writes a part of a stream's message; otherwise like {@link #write}.
+   *
+   * @param messageBytes size of the whole message with its first part, and 0 with the others
+   */
+  default Future<Void> writePart(WireBuffer part, int messageBytes) {
+    throw new UnsupportedOperationException("this transport writes only whole messages");
+  }
+
   /**
    * Writes the only message of a call, and ends the call with status OK.
    *

@@ -35,6 +35,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
   private static final HeaderBlock OK = status(List.of(), Ending.OK);
   private static final Runnable NOTHING = () -> {};
+  private static final int NO_PREFIX = -1;
 
   private static final WireError COMPRESSED_WITHOUT_ENCODING =
       new TransportError(
@@ -141,6 +142,19 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
+  public boolean writesParts() {
+    return true;
+  }
+
+  @Override
+  public Future<Void> writePart(WireBuffer part, int messageBytes) {
+    if (!stream.answered()) {
+      stream.writeHeaders(HEADERS, false);
+    }
+    return sendChunks(part, messageBytes > 0 ? messageBytes : NO_PREFIX, NOTHING);
+  }
+
+  @Override
   public Future<Void> finish(WireBuffer message, Runnable progress) {
     Future<Void> written = send(message, progress);
     stream.writeHeaders(OK, true);
@@ -158,8 +172,14 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
       frame.writeByte(0).writeInt(size).writeBytes(bytes, 0, size);
       return Future.succeededFuture();
     }
-    List<ByteBuffer> chunks = message.chunks();
-    chunks.add(0, ByteBuffer.allocate(Codec.FRAME_HEADER_BYTES).putInt(1, size));
+    return sendChunks(message, size, progress);
+  }
+
+  private Future<Void> sendChunks(WireBuffer bytes, int prefixedSize, Runnable progress) {
+    List<ByteBuffer> chunks = bytes.chunks();
+    if (prefixedSize != NO_PREFIX) {
+      chunks.add(0, ByteBuffer.allocate(Codec.FRAME_HEADER_BYTES).putInt(1, prefixedSize));
+    }
     Promise<Void> written = Promise.promise();
     stream.writeData(chunks, false, new Delivery(written, progress));
     return written.future();

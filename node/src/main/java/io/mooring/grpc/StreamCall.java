@@ -101,6 +101,23 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
   }
 
   @Override
+  public boolean takesParts() {
+    return transport().writesParts();
+  }
+
+  @Override
+  public void sendPart(ReplyBuffer part, int messageBytes) {
+    writePart(part, messageBytes);
+  }
+
+  @Override
+  public void reset() {
+    if (!isClosed()) {
+      resetUnread();
+    }
+  }
+
+  @Override
   public void onDrain(Runnable action) {
     if (!isClosed()) {
       transport().onDrain(action);

@@ -59,6 +59,7 @@ import io.mooring.service.ServiceLimits;
 import io.mooring.service.ServiceStats;
 import io.mooring.service.SlowRequests;
 import io.mooring.service.WatchService;
+import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.mooring.watch.WatchResponses;
@@ -95,6 +96,7 @@ final class ClientApi {
   private final StoreScans scans;
   private final ReplyBudget budget = ReplyBudget.ofHeap();
   private final WatcherMemory watcherMemory = WatcherMemory.ofHeap();
+  private final ResponseMemory watchResponses = ResponseMemory.ofHeap();
   private final RequestBudget requests;
   private final GrpcStats grpcStats;
   private final ServiceStats serviceStats;
@@ -290,6 +292,7 @@ final class ClientApi {
         consensus,
         access,
         hub,
-        WatchService.Bounds.of(core.loops().clientLoops(), timing.electionTimeoutNs()));
+        WatchService.Bounds.of(core.loops().clientLoops(), timing.electionTimeoutNs()),
+        watchResponses);
   }
 }

@@ -176,7 +176,10 @@ public final class LocalClient {
     }
 
     private Caller callerNow() {
-      return new Caller(caller.user(), consensus.view().auth().revision());
+      // A call that began while authentication was off has no user, but may have a certificate.
+      String certified = call.credentials().certificateName();
+      String user = caller.user().isEmpty() && certified != null ? certified : caller.user();
+      return new Caller(user, consensus.view().auth().revision());
     }
 
     /** Returns whether the user may still read the keys of the session. */
@@ -230,7 +233,8 @@ public final class LocalClient {
     private Watch(WatchHub hub, KeyRange keys, long fromRevision, WatchListener listener) {
       this.listener = listener;
       this.session = hub.open(this);
-      session.create(new WatchSpec(0, keys, fromRevision, false, false, false, false, false));
+      // With fragments, so that a large revision is never in memory as a whole.
+      session.create(new WatchSpec(0, keys, fromRevision, false, false, false, false, true));
     }
 
     @Override

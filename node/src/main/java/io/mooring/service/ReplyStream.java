@@ -1,6 +1,7 @@
 package io.mooring.service;
 
 import io.mooring.error.WireError;
+import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
 
 /**
@@ -25,6 +26,26 @@ public interface ReplyStream {
    * the buffer and closes it, even if the stream itself is closed already.
    */
   void send(ReplyBuffer reply);
+
+  /** Whether a message can be sent in parts, so that it never has to be in memory as a whole. */
+  default boolean takesParts() {
+    return false;
+  }
+
+  /**
+   * Sends a part of a message, if the stream {@link #takesParts}; otherwise like {@link #send}.
+   * Until the message is complete, the stream may only get further parts, or fail.
+   *
+   * @param messageBytes size of the whole message with its first part, and 0 with the others
+   */
+  default void sendPart(ReplyBuffer part, int messageBytes) {
+    throw new UnsupportedOperationException("this stream takes only whole messages");
+  }
+
+  /** Closes the stream at once, and drops the messages that its client has not taken. */
+  default void reset() {
+    fail(ReplyBudget.REFUSAL);
+  }
 
   /** Sets what runs each time a {@link #full} stream can take more messages. */
   void onDrain(Runnable action);

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Limits;
-import io.mooring.base.WireBuffer;
 import io.mooring.error.EtcdError;
 import io.mooring.error.EtcdException;
 import io.mooring.error.WireError;
@@ -14,39 +13,33 @@ import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
-import io.mooring.read.ReplyBuffer;
+import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchSession;
 import io.mooring.watch.WatchSpec;
-import io.mooring.watch.WatchStream;
 import io.vertx.core.Future;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * etcd's Watch service. It decodes requests, checks permissions, and limits the responses that wait
- * for slow clients. Everything else happens in the loop's {@link WatchHub}. One for each client
- * loop.
+ * etcd's Watch service. It decodes requests and checks permissions. {@link WatchQueues} limits the
+ * responses that wait for slow clients, and everything else happens in the loop's {@link WatchHub}.
+ * One for each client loop.
  */
 public final class WatchService {
 
-  /** A stream may have so much queued even when all streams together exceed their limit. */
-  private static final long GUARANTEED_BYTES = 64 << 10;
-
   private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
 
-  /** Pause between two checks whether the open watchers are still permitted. */
-  private static final long PERMISSION_CHECK_NS = TimeUnit.SECONDS.toNanos(5);
+  /** Pause between two checks of the open streams. */
+  private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Consensus consensus;
   private final AccessControl access;
   private final WatchHub hub;
   private final Bounds bounds;
-  private final AtomicLong queuedBytes = new AtomicLong();
+  private final WatchQueues queues;
   private final Set<Stream> streams = new HashSet<>();
 
   /** The users and roles against which the open watchers were last checked. */
@@ -76,12 +69,18 @@ public final class WatchService {
     }
   }
 
-  /** Creates the service of a loop, over the hub of that loop. */
-  public WatchService(Consensus consensus, AccessControl access, WatchHub hub, Bounds bounds) {
+  /** Creates the service of a loop, over the hub of that loop; all loops share the memory. */
+  public WatchService(
+      Consensus consensus,
+      AccessControl access,
+      WatchHub hub,
+      Bounds bounds,
+      ResponseMemory memory) {
     this.consensus = consensus;
     this.access = access;
     this.hub = hub;
     this.bounds = bounds;
+    this.queues = new WatchQueues(hub.loop(), bounds, memory);
   }
 
   /** Serves Watch.Watch. */
@@ -91,40 +90,41 @@ public final class WatchService {
 
   /** Bytes that wait for the clients of this loop. Any thread. */
   public long queuedBytes() {
-    return queuedBytes.get();
+    return queues.queuedBytes();
   }
 
   /**
-   * Cancels the watchers whose users may not read their keys any more. This differs from etcd,
-   * where they go on for ever.
+   * Resets stalled streams, and cancels the watchers whose users may not read their keys any more.
+   * This differs from etcd, where both go on for ever.
    */
-  private void checkPermissions() {
+  private void checkStreams() {
     checkScheduled = false;
     AuthTable auth = consensus.view().auth();
-    if (auth != checkedAuth) {
-      checkedAuth = auth;
-      // A write may close its stream.
-      List.copyOf(streams).forEach(Stream::cancelDenied);
+    boolean authChanged = auth != checkedAuth;
+    checkedAuth = auth;
+    for (Stream stream : List.copyOf(streams)) { // a stream may close meanwhile
+      stream.queue.resetIfStalled();
+      if (authChanged) {
+        stream.cancelDenied();
+      }
     }
-    schedulePermissionCheck();
+    scheduleCheck();
   }
 
-  private void schedulePermissionCheck() {
+  private void scheduleCheck() {
     if (!checkScheduled && !streams.isEmpty()) {
       checkScheduled = true;
-      hub.loop().timer(PERMISSION_CHECK_NS, this::checkPermissions);
+      hub.loop().timer(CHECK_NS, this::checkStreams);
     }
   }
 
   /** One stream. It stays open when the client half-closes it, since the client still reads. */
-  private final class Stream implements WatchStream, RequestHandler<WatchRequest> {
+  private final class Stream implements RequestHandler<WatchRequest> {
 
     private final CallContext context;
     private final ReplyStream replies;
     private final WatchSession session;
-    private final AtomicInteger responses = new AtomicInteger();
-    private final AtomicLong bytes = new AtomicLong();
-    private volatile boolean wasFull;
+    private final WatchQueues.Queue queue;
     private boolean paused;
 
     /** The user of the stream; the last one, if its token was replaced. */
@@ -133,11 +133,12 @@ public final class WatchService {
     Stream(CallContext context, ReplyStream replies) {
       this.context = context;
       this.replies = replies;
-      this.session = hub.open(this);
+      this.queue = queues.open(replies, this::drained);
+      this.session = hub.open(queue);
       replies.onDrain(this::drained);
       replies.onClose(this::closed);
       streams.add(this);
-      schedulePermissionCheck();
+      scheduleCheck();
       LeaderWatchdog.begin(context, replies, consensus, bounds.leaderCheckNs());
     }
 
@@ -154,8 +155,7 @@ public final class WatchService {
         case PROGRESS_REQUEST -> session.requestProgress();
         case REQUESTUNION_NOT_SET -> {} // ignored, as in etcd
       }
-      if (full() && !paused) {
-        // Each request may add a response, so a client that does not read may not send more.
+      if (!paused && !takesRequests()) {
         paused = true;
         replies.pauseRequests();
       }
@@ -227,51 +227,18 @@ public final class WatchService {
           });
     }
 
-    @Override
-    public boolean full() {
-      if (replies.full()) {
-        return true;
-      }
-      if (!over(1)) {
+    /** Each request may add a response, so a client whose responses wait may not send more. */
+    private boolean takesRequests() {
+      if (session.deferredResponses() >= bounds.streamResponses()) {
+        queue.drainAfterNextResponse();
         return false;
       }
-      wasFull = true;
-      // Check again: if the last response left before wasFull was set, nothing would resume this
-      // stream.
-      return over(1);
-    }
-
-    /** Whether the stream has reached its limits, each divided by {@code divisor}. */
-    private boolean over(int divisor) {
-      long queued = bytes.get();
-      return responses.get() >= bounds.streamResponses() / divisor
-          || queued >= bounds.streamBytes() / divisor
-          || (queued >= GUARANTEED_BYTES / divisor && queuedBytes.get() >= bounds.totalBytes());
-    }
-
-    @Override
-    public void write(WireBuffer response) {
-      int size = response.size();
-      responses.incrementAndGet();
-      bytes.addAndGet(size);
-      queuedBytes.addAndGet(size);
-      replies.send(ReplyBuffer.of(response, () -> sent(size)));
-    }
-
-    /** Called when a response has been written or never will be. Any thread. */
-    private void sent(int size) {
-      responses.decrementAndGet();
-      bytes.addAndGet(-size);
-      queuedBytes.addAndGet(-size);
-      if (wasFull && !over(2)) {
-        wasFull = false;
-        context.loop().execute(this::drained);
-      }
+      return !queue.full();
     }
 
     private void drained() {
-      if (!replies.isClosed() && !full()) {
-        if (paused) {
+      if (!replies.isClosed() && !queue.full()) {
+        if (paused && takesRequests()) {
           paused = false;
           replies.resumeRequests();
         }

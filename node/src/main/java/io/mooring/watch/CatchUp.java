@@ -26,14 +26,17 @@ import org.slf4j.LoggerFactory;
  * one far behind. The idle groups are therefore ordered by position. The number of concurrent reads
  * is limited; when all readers are busy, the read is tried again after {@link #RETRY_NS}.
  *
- * <p>Confined to the hub's loop; only {@link HistoryReader} runs on other threads.
+ * <p>A revision that is too large for a slice is only measured for the group. The watchers that
+ * want some of it leave, and each gets its share as a {@link LargeResponse}.
+ *
+ * <p>Confined to the hub's loop; only the reads run on other threads.
  */
 final class CatchUp {
 
   private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
 
   /** Delay before a read that failed, or found all readers busy, is tried again. */
-  private static final long RETRY_NS = 10_000_000;
+  static final long RETRY_NS = 10_000_000;
 
   /**
    * Sets the pause of a group: if writers make one revision for every 200 that a slice reads in the
@@ -203,7 +206,7 @@ final class CatchUp {
     if (found.size() == limits.sliceRevisions()) {
       to = found.get(found.size() - 1).revision();
     }
-    return new Slice(group.nextRevision, to, Horizon.UNLIMITED, found);
+    return new Slice(group.nextRevision, to, Horizon.UNLIMITED, found, false);
   }
 
   /** Runs on a reader thread. */
@@ -333,6 +336,82 @@ final class CatchUp {
     return created;
   }
 
+  /** Cancels the watchers that missed compacted events, before they get any later one (W6). */
+  private static void cancelCompacted(Group group, Horizon horizon) {
+    if (horizon.serves(group.nextRevision, group.wantsPrevKv())) {
+      return;
+    }
+    List<Watcher> compacted = new ArrayList<>();
+    group.members.visitAll(
+        watcher -> {
+          long position = Math.max(watcher.minRevision(), group.nextRevision);
+          if (!horizon.serves(position, watcher.spec().prevKv())) {
+            compacted.add(watcher);
+          }
+        });
+    for (Watcher watcher : compacted) {
+      if (watcher.isIn(group)) { // an earlier response may have closed its stream
+        group.remove(watcher);
+        watcher.session().cancelCompacted(watcher, horizon.compactRevision());
+      }
+    }
+  }
+
+  /** Takes a busy group past a large revision, without the members that want some of it. */
+  private final class Measurement implements RevisionReads.Read<RevisionShares> {
+
+    private final Group group;
+    private final long revision;
+    private final List<Watcher> watchers = new ArrayList<>();
+    private final PinRegistry.@Nullable Pin own;
+
+    Measurement(Group group) {
+      this.group = group;
+      revision = group.nextRevision;
+      group.members.visitAll(watchers::add);
+      watchers.removeIf(watcher -> watcher.minRevision() > revision);
+      own = pin.newPin(hub.latestView().engine(), revision, hub.loop().nowNs());
+    }
+
+    @Override
+    public boolean wanted() {
+      return !group.isEmpty();
+    }
+
+    @Override
+    public RevisionShares read(MvccEngine engine) {
+      return RevisionShares.measure(engine, own, revision, watchers);
+    }
+
+    @Override
+    public void done(RevisionShares measured) {
+      cancelCompacted(group, measured.horizon());
+      long untilNs = hub.loop().nowNs() + CatchUpPin.HOLD_NS;
+      try (own) {
+        for (RevisionShares.Share share : measured.shares()) {
+          Watcher watcher = share.watcher;
+          if (watcher.isIn(group)) {
+            group.remove(watcher);
+            watcher.raiseMinRevision(revision);
+            watcher
+                .session()
+                .sendLarge(
+                    share, own == null ? null : CatchUpPin.above(own, own.revision(), untilNs));
+          }
+        }
+      }
+      group.nextRevision = revision + 1;
+      new Delivery(group, new Slice(revision, revision, Horizon.UNLIMITED, List.of(), false)).run();
+    }
+
+    @Override
+    public void dropped() {
+      try (own) {
+        deliveryEnded(group);
+      }
+    }
+  }
+
   /**
    * Delivers a slice of history to the members of a group, a limited amount in each turn of the
    * loop. It works in rounds: each round matches the events of some whole revisions, then writes
@@ -398,6 +477,10 @@ final class CatchUp {
           "a slice begins above its group (W3)",
           group.nextRevision);
       while (group.nextRevision > slice.to()) {
+        if (slice.largeNext()) {
+          hub.revisionReads().submit(new Measurement(group));
+          return false;
+        }
         if (slice.to() == hub.revision()) {
           becomeSynced();
           return false;
@@ -410,7 +493,7 @@ final class CatchUp {
         slice = following;
         matchedRevisions = 0;
       }
-      cancelCompacted();
+      cancelCompacted(group, slice.horizon());
       match();
       return true;
     }
@@ -419,12 +502,21 @@ final class CatchUp {
       matched.clear();
       writtenCount = 0;
       List<RevisionEvents> revisions = slice.revisions();
+      int first = matchedRevisions;
       int[] budget = {limits.deliveriesPerTurn()};
       while (matchedRevisions < revisions.size() && budget[0] > 0) {
         RevisionEvents revision = revisions.get(matchedRevisions++);
         for (ChangeEvent change : revision.events()) {
           SharedEvent event = new SharedEvent(revision.revision(), change);
           group.members.visit(change.key(), matcher(event, budget));
+          if (-budget[0] > limits.maxPendingEvents()) {
+            // Its events are few enough, but too many watchers want each of them.
+            matched.forEach(Watcher::clearPending);
+            slice = slice.endingBefore(matchedRevisions - 1);
+            matchedRevisions = first;
+            match();
+            return;
+          }
         }
       }
       roundTo =
@@ -447,36 +539,15 @@ final class CatchUp {
 
     private void write(Watcher watcher) {
       if (watcher.isIn(group)) {
-        if (watcher.session().stream().full()) {
+        if (watcher.session().outbox().tryWriteEvents(watcher, hub.revision())) {
+          watcher.raiseMinRevision(roundTo + 1);
+        } else {
           group.remove(watcher);
           watcher.raiseMinRevision(watcher.pending().get(0).revision());
           watcher.session().block(watcher);
-        } else {
-          watcher.session().writeEvents(watcher, hub.revision());
-          watcher.raiseMinRevision(roundTo + 1);
         }
       }
       watcher.clearPending();
-    }
-
-    /** Cancels the watchers that missed compacted events, before they get any later one (W6). */
-    private void cancelCompacted() {
-      Horizon horizon = slice.horizon();
-      if (horizon.serves(group.nextRevision, group.wantsPrevKv())) {
-        return;
-      }
-      List<Watcher> compacted = new ArrayList<>();
-      group.members.visitAll(
-          watcher -> {
-            long position = Math.max(watcher.minRevision(), group.nextRevision);
-            if (!horizon.serves(position, watcher.spec().prevKv())) {
-              compacted.add(watcher);
-            }
-          });
-      for (Watcher watcher : compacted) {
-        group.remove(watcher);
-        watcher.session().cancelCompacted(watcher, horizon.compactRevision());
-      }
     }
 
     private void becomeSynced() {

@@ -33,17 +33,27 @@ final class HistoryReader {
   private final List<RevisionEvents> revisions = new ArrayList<>();
   private final List<ChangeEvent> current = new ArrayList<>();
   private long currentRevision;
+  private long currentBytes;
   private long bytes;
 
   /**
    * A stretch of history: all events of interest in whole revisions. Immutable.
    *
    * @param from first revision covered
-   * @param to last revision covered, at least {@code from}
+   * @param to last revision covered, at least {@code from} unless {@code largeNext}
    * @param horizon tells for which watchers the events are complete
    * @param revisions the revisions with events, ascending
+   * @param largeNext whether the revision after {@code to} is too large for a slice
    */
-  record Slice(long from, long to, Horizon horizon, List<RevisionEvents> revisions) {}
+  record Slice(
+      long from, long to, Horizon horizon, List<RevisionEvents> revisions, boolean largeNext) {
+
+    /** Returns the part before one of its {@link #revisions}, which is too large. */
+    Slice endingBefore(int index) {
+      long last = revisions.get(index).revision() - 1;
+      return new Slice(from, last, horizon, revisions.subList(0, index), true);
+    }
+  }
 
   /**
    * Prepares a read, on the hub's loop.
@@ -67,7 +77,10 @@ final class HistoryReader {
     this.prevKv = group.wantsPrevKv();
   }
 
-  /** Reads up to the last revision, or to the end of the revision in which a limit is reached. */
+  /**
+   * Reads up to the last revision, to the end of the revision in which a limit is reached, or to
+   * the start of a revision that is too large.
+   */
   Slice read() {
     try (Snapshot snapshot = engine.snapshot()) {
       long newest = snapshot.state().revision();
@@ -75,7 +88,7 @@ final class HistoryReader {
       Horizon horizon = Horizon.of(engine, snapshot, pin);
       long first = Math.max(from, horizon.oldest());
       if (first > to) {
-        return new Slice(from, to, horizon, List.of());
+        return new Slice(from, to, horizon, List.of(), false);
       }
       long last = to;
       try (ChangeCursor changes = snapshot.changes(first, to)) {
@@ -94,39 +107,56 @@ final class HistoryReader {
           }
           rows++;
           ByteBuffer key = changes.key();
-          if (interest.contains(key)) {
-            add(snapshot, copy(key), changes, horizon);
+          boolean withPrevious = prevKv && horizon.hasPreviousOf(currentRevision);
+          if (interest.contains(key) && !add(event(snapshot, changes, copy(key), withPrevious))) {
+            Horizon after = Horizon.of(engine, snapshot, pin);
+            return new Slice(from, currentRevision - 1, after, revisions, true);
           }
         }
       }
       endRevision();
-      return new Slice(from, last, Horizon.of(engine, snapshot, pin), revisions);
+      return new Slice(from, last, Horizon.of(engine, snapshot, pin), revisions, false);
     }
   }
 
-  private void add(Snapshot snapshot, byte[] key, ChangeCursor changes, Horizon horizon) {
+  /**
+   * Adds an event to the current revision.
+   *
+   * @return false if the revision has become too large
+   */
+  private boolean add(ChangeEvent event) {
+    current.add(event);
+    currentBytes += event.sizeBytes();
+    return currentBytes <= limits.revisionBytes() || current.size() == 1;
+  }
+
+  /**
+   * Returns the change at a cursor as an event.
+   *
+   * @param prevKv whether to read the previous value, which must be readable
+   */
+  static ChangeEvent event(Snapshot snapshot, ChangeCursor change, byte[] key, boolean prevKv) {
     byte[] previous = null;
-    boolean creation = !changes.tombstone() && changes.createRevision() == currentRevision;
-    if (prevKv && !creation && horizon.hasPreviousOf(currentRevision)) {
-      Version version = snapshot.get(key, currentRevision - 1, true);
+    boolean creation = !change.tombstone() && change.createRevision() == change.modRevision();
+    if (prevKv && !creation) {
+      Version version = snapshot.get(key, change.modRevision() - 1, true);
       previous = version == null ? null : version.payload();
     }
-    ChangeEvent event =
-        changes.tombstone()
-            ? ChangeEvent.delete(key, previous, prevKv)
-            : ChangeEvent.put(key, copy(changes.payload()), previous, prevKv);
-    bytes += event.sizeBytes();
-    current.add(event);
+    return change.tombstone()
+        ? ChangeEvent.delete(key, previous, prevKv)
+        : ChangeEvent.put(key, copy(change.payload()), previous, prevKv);
   }
 
   private void endRevision() {
     if (!current.isEmpty()) {
       revisions.add(new RevisionEvents(currentRevision, List.copyOf(current)));
       current.clear();
+      bytes += currentBytes;
+      currentBytes = 0;
     }
   }
 
-  private static byte[] copy(ByteBuffer from) {
+  static byte[] copy(ByteBuffer from) {
     byte[] to = new byte[from.remaining()];
     from.get(from.position(), to);
     return to;

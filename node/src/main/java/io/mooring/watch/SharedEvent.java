@@ -55,16 +55,27 @@ final class SharedEvent {
     return plain;
   }
 
+  /** Returns the size of {@link #encoded}, without encoding anything. */
+  int encodedBytes(boolean prevKv) {
+    return fieldBytes(eventBytes(kvBytes(), prevKv ? change.prevKv() : null));
+  }
+
+  private int kvBytes() {
+    return change.delete()
+        ? fieldBytes(change.key().length) + 1 + WireBuffer.varintSize(revision)
+        : change.kv().length;
+  }
+
+  private int eventBytes(int kvBytes, byte @Nullable [] previous) {
+    return (change.delete() ? 2 : 0)
+        + fieldBytes(kvBytes)
+        + (previous == null ? 0 : fieldBytes(previous.length));
+  }
+
   private byte[] encode(byte @Nullable [] previous) {
     byte[] key = change.key();
-    int kvBytes =
-        change.delete()
-            ? fieldBytes(key.length) + 1 + WireBuffer.varintSize(revision)
-            : change.kv().length;
-    int eventBytes =
-        (change.delete() ? 2 : 0)
-            + fieldBytes(kvBytes)
-            + (previous == null ? 0 : fieldBytes(previous.length));
+    int kvBytes = kvBytes();
+    int eventBytes = eventBytes(kvBytes, previous);
     byte[] to = new byte[fieldBytes(eventBytes)];
     int at = WireBuffer.putVarint(to, put(to, 0, EVENTS_TAG), eventBytes);
     if (change.delete()) {

@@ -48,6 +48,7 @@ public final class WatchHub implements EventSink {
   private final List<WatchSession> progressRequests = new ArrayList<>();
   private final RecentEvents recentEvents;
   private final CatchUp catchUp;
+  private final RevisionReads revisionReads;
   private final ArrayDeque<EventBatch> backlog = new ArrayDeque<>();
   private final AtomicInteger watcherCount = new AtomicInteger();
   private final AtomicInteger prevKvCount = new AtomicInteger();
@@ -62,6 +63,9 @@ public final class WatchHub implements EventSink {
 
   /** Number of events that the watchers together want of the newest revision. */
   private int wantedEvents;
+
+  /** Whether the matched watchers want too much to get it now; they catch up instead. */
+  private boolean oversized;
 
   /** Number of matched watchers that have been served. */
   private int writtenWatchers;
@@ -95,6 +99,7 @@ public final class WatchHub implements EventSink {
     this.recentEvents =
         new RecentEvents(limits.recentRevisions(), limits.recentBytes(), revision + 1);
     this.catchUp = new CatchUp(this, limits, readers, pins);
+    this.revisionReads = new RevisionReads(this, readers);
     this.mailbox = new Mailbox<>(loop, limits.maxQueuedBatches(), this::receive);
   }
 
@@ -174,7 +179,7 @@ public final class WatchHub implements EventSink {
 
   /** Returns whether no event is queued and no watcher is catching up. */
   boolean isIdle() {
-    return backlog.isEmpty() && matched.isEmpty() && catchUp.isIdle();
+    return backlog.isEmpty() && matched.isEmpty() && catchUp.isIdle() && revisionReads.isIdle();
   }
 
   private void receive(List<EventBatch> turn) {
@@ -253,6 +258,8 @@ public final class WatchHub implements EventSink {
       return 0;
     }
     wantedEvents = 0;
+    oversized |=
+        events.events().size() > 1 && RecentEvents.sizeBytes(events) > limits.revisionBytes();
     for (ChangeEvent change : events.events()) {
       SharedEvent event = new SharedEvent(revision, change);
       synced.visit(change.key(), watcher -> match(watcher, event));
@@ -270,13 +277,14 @@ public final class WatchHub implements EventSink {
     int end = (int) Math.min(matched.size(), (long) writtenWatchers + limit);
     while (writtenWatchers < end) {
       Watcher watcher = matched.get(writtenWatchers);
-      writeOrDefer(watcher, writtenWatchers >= limits.liveFanOut());
+      writeOrDefer(watcher, oversized || writtenWatchers >= limits.liveFanOut());
       watcher.clearPending();
       writtenWatchers++;
     }
     if (writtenWatchers == matched.size()) {
       matched.clear();
       writtenWatchers = 0;
+      oversized = false;
     }
   }
 
@@ -290,16 +298,19 @@ public final class WatchHub implements EventSink {
     if (watcher.state() != Watcher.State.SYNCED) {
       return; // its stream closed when another watcher's response was written
     }
-    if (defer || watcher.session().stream().full() || watcher.lacksPrevKv()) {
+    if (defer
+        || watcher.lacksPrevKv()
+        || !watcher.session().outbox().tryWriteEvents(watcher, revision)) {
       makeUnsynced(watcher, watcher.pending().get(0).revision());
-    } else {
-      watcher.session().writeEvents(watcher, revision);
     }
   }
 
   private void match(Watcher watcher, SharedEvent event) {
+    if (oversized && !watcher.pending().isEmpty()) {
+      return; // the first event tells from where it catches up
+    }
     if (event.revision() >= watcher.minRevision() && watcher.wants(event.change())) {
-      wantedEvents++;
+      oversized |= ++wantedEvents > limits.maxPendingEvents();
       if (watcher.addPending(event)) {
         matched.add(watcher);
       }
@@ -393,6 +404,10 @@ public final class WatchHub implements EventSink {
     return limits;
   }
 
+  RevisionReads revisionReads() {
+    return revisionReads;
+  }
+
   RecentEvents recentEvents() {
     return recentEvents;
   }
@@ -428,6 +443,15 @@ public final class WatchHub implements EventSink {
     }
   }
 
+  /** Makes a watcher synced or unsynced, as its position demands; it is in no tree. */
+  void add(Watcher watcher) {
+    if (watcher.minRevision() > revision) {
+      addSynced(watcher);
+    } else {
+      addUnsynced(watcher);
+    }
+  }
+
   /** Makes a watcher synced; it is in no tree. */
   void addSynced(Watcher watcher) {
     watcher.becomeSynced(synced);
@@ -436,7 +460,7 @@ public final class WatchHub implements EventSink {
 
   /** Makes a watcher unsynced, so that it reads history; it is in no tree. */
   void addUnsynced(Watcher watcher) {
-    if (watcher.session().stream().full()) {
+    if (watcher.session().outbox().full()) {
       watcher.session().block(watcher);
       return;
     }
@@ -480,7 +504,7 @@ public final class WatchHub implements EventSink {
         syncedCount.decrementAndGet();
       }
       case CATCHING_UP -> catchUp.remove(watcher);
-      case BLOCKED, COMPACTED, CLOSED -> {}
+      case BLOCKED, SENDING, COMPACTED, CLOSED -> {}
     }
   }
 }

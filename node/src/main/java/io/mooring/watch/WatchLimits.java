@@ -23,6 +23,9 @@ import io.mooring.base.Limits;
  * @param sliceRevisions revisions with events in one read, and therefore in one response
  * @param sliceBytes bytes of matching events after which a read ends with its revision
  * @param sliceRows changes, matching or not, after which a read ends with its revision
+ * @param revisionBytes bytes of matching events above which a revision is not kept in memory, but
+ *     read and sent in parts
+ * @param maxPendingEvents the same limit for its events, counted once for each watcher
  * @param maxSlicesInFlight groups of watchers that read or deliver history at the same time
  */
 public record WatchLimits(
@@ -38,6 +41,8 @@ public record WatchLimits(
     int sliceRevisions,
     long sliceBytes,
     int sliceRows,
+    long revisionBytes,
+    int maxPendingEvents,
     int maxSlicesInFlight) {
 
   /** Checks that every part of watching can make progress. */
@@ -61,7 +66,7 @@ public record WatchLimits(
         maxRequestBytes + Limits.MESSAGE_OVERHEAD_BYTES,
         progressNotifyNs,
         1024,
-        32L << 20,
+        Limits.smaller(32L << 20, 16),
         8192,
         4L << 20,
         4096,
@@ -69,6 +74,8 @@ public record WatchLimits(
         1000,
         1L << 20,
         20_000,
+        Limits.smaller(Limits.WATCH_REVISION_BYTES, Limits.WATCH_REVISION_BYTES_HEAP_PART),
+        Limits.countInHeap(32, Long.BYTES),
         2);
   }
 }

@@ -106,6 +106,13 @@ public final class WatchResponses {
     return to;
   }
 
+  /** Encodes what precedes the events of a response. */
+  WireBuffer eventsHead(long revision, long watchId, boolean moreFragments) {
+    WireBuffer to = head(revision, watchId, 0);
+    to.boolField(FRAGMENT, moreFragments);
+    return to;
+  }
+
   private WireBuffer head(long revision, long watchId, int eventBytes) {
     long raftTerm = term.getAsLong();
     int headerBytes =

@@ -1,5 +1,6 @@
 package io.mooring.watch;
 
+import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.mvcc.KeyRange;
@@ -10,15 +11,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watchers of one client stream: creates and cancels them, and writes their responses. {@link
+ * The watchers of one client stream: creates and cancels them, and reports their progress. {@link
  * WatchHub#open} creates the session. Confined to the hub's loop.
  */
 public final class WatchSession {
 
-  private static final int FRAGMENT_FLAG_BYTES = 2;
-
   private final WatchHub hub;
-  private final WatchStream stream;
+  private final Outbox outbox;
   private final WatchResponses responses;
   private final Long2ObjectLinkedOpenHashMap<Watcher> watchers =
       new Long2ObjectLinkedOpenHashMap<>();
@@ -36,7 +35,7 @@ public final class WatchSession {
   WatchSession(
       WatchHub hub, WatchStream stream, WatchResponses responses, long progressIntervalNs) {
     this.hub = hub;
-    this.stream = stream;
+    this.outbox = new Outbox(hub, stream, responses, this::drained);
     this.responses = responses;
     this.progressIntervalNs = progressIntervalNs;
   }
@@ -62,15 +61,13 @@ public final class WatchSession {
     watchers.put(id, watcher);
     hub.watcherCreated(watcher);
     long startedNs = hub.loop().nowNs();
-    stream.write(responses.created(current, id));
+    outbox.write(responses.created(current, id));
     hub.meter().controlSent(hub.loop().nowNs() - startedNs);
     long compactRevision = hub.compactRevision();
     if (watcher.minRevision() < compactRevision) {
       cancelCompacted(watcher, compactRevision);
-    } else if (watcher.minRevision() > hub.revision()) {
-      hub.addSynced(watcher);
     } else {
-      hub.addUnsynced(watcher);
+      hub.add(watcher);
     }
     if (spec.progressNotify() && progressTimer == null) {
       progressTimer = hub.loop().timer(progressIntervalNs, this::notifyProgress);
@@ -103,7 +100,7 @@ public final class WatchSession {
    * @param reason ASCII
    */
   public void reject(String reason) {
-    stream.write(responses.rejected(hub.currentRevision(), reason));
+    outbox.write(responses.rejected(hub.currentRevision(), reason));
   }
 
   /** Cancels a watcher at the client's request. As in etcd, an unknown id gets no response. */
@@ -111,7 +108,7 @@ public final class WatchSession {
     Watcher watcher = watchers.remove(watchId);
     if (watcher != null) {
       closeWatcher(watcher);
-      stream.write(responses.canceled(hub.currentRevision(), watchId));
+      outbox.write(responses.canceled(hub.currentRevision(), watchId));
     }
   }
 
@@ -123,12 +120,17 @@ public final class WatchSession {
   public void cancelIf(Function<KeyRange, @Nullable String> reasonOf) {
     for (Watcher watcher : List.copyOf(watchers.values())) {
       String reason = reasonOf.apply(watcher.spec().range());
-      if (reason != null) {
-        watchers.remove(watcher.id());
-        closeWatcher(watcher);
-        stream.write(responses.canceled(hub.currentRevision(), watcher.id(), reason));
+      if (reason != null && !closed) {
+        cancel(watcher, reason);
       }
     }
+  }
+
+  /** Cancels a watcher against the client's will; {@code reason} is ASCII. */
+  void cancel(Watcher watcher, String reason) {
+    watchers.remove(watcher.id());
+    closeWatcher(watcher);
+    outbox.write(responses.canceled(hub.currentRevision(), watcher.id(), reason));
   }
 
   /**
@@ -168,7 +170,7 @@ public final class WatchSession {
 
   private void writeProgress(long watchId) {
     long startedNs = hub.loop().nowNs();
-    stream.write(responses.progress(hub.revision(), watchId));
+    outbox.write(responses.progress(hub.revision(), watchId));
     hub.meter().progressSent(hub.loop().nowNs() - startedNs);
   }
 
@@ -199,7 +201,7 @@ public final class WatchSession {
     }
     for (Watcher watcher : watchers.values()) {
       if (watcher.spec().progressNotify()) {
-        if (watcher.isIdle() && isUpToDate(watcher) && !stream.full()) {
+        if (watcher.isIdle() && isUpToDate(watcher) && !outbox.full()) {
           writeProgress(watcher.id());
         }
         watcher.setIdle(true);
@@ -210,6 +212,7 @@ public final class WatchSession {
 
   /** Continues the blocked watchers, because the stream is no longer full. */
   public void drained() {
+    outbox.resume();
     if (!closed && !blocked.isEmpty()) {
       List<Watcher> waiting = blocked;
       blocked = new ArrayList<>();
@@ -232,6 +235,7 @@ public final class WatchSession {
       watchers.values().forEach(this::closeWatcher);
       watchers.clear();
       blocked.clear();
+      outbox.close();
       hub.sessionClosed(this);
     }
   }
@@ -246,8 +250,23 @@ public final class WatchSession {
     watcher.leaveTrees(Watcher.State.CLOSED);
   }
 
-  WatchStream stream() {
-    return stream;
+  /** Number of responses to requests that wait for the end of a large response. */
+  public int deferredResponses() {
+    return outbox.deferredCount();
+  }
+
+  Outbox outbox() {
+    return outbox;
+  }
+
+  /**
+   * Sends a watcher, which is in no group, its share of a large revision.
+   *
+   * @param pin keeps the revision; is closed when it has been sent
+   */
+  void sendLarge(RevisionShares.Share share, PinRegistry.@Nullable Pin pin) {
+    share.watcher.leaveTrees(Watcher.State.SENDING);
+    outbox.add(new LargeResponse(hub, responses, share, pin));
   }
 
   /** Suspends an unsynced watcher, which is in no group, until the stream is no longer full. */
@@ -262,58 +281,6 @@ public final class WatchSession {
    */
   void cancelCompacted(Watcher watcher, long compactRevision) {
     watcher.leaveTrees(Watcher.State.COMPACTED);
-    stream.write(responses.compacted(watcher.id(), compactRevision));
-  }
-
-  /**
-   * Writes a watcher's pending events; splits a large response if the client has requested that.
-   */
-  void writeEvents(Watcher watcher, long headerRevision) {
-    long startedNs = hub.loop().nowNs();
-    int count = watcher.pending().size();
-    writeResponses(watcher, headerRevision);
-    hub.meter().eventsSent(count, hub.loop().nowNs() - startedNs);
-  }
-
-  private void writeResponses(Watcher watcher, long headerRevision) {
-    List<SharedEvent> events = watcher.pending();
-    boolean prevKv = watcher.spec().prevKv();
-    long bytes = 0;
-    for (int i = 0; i < events.size(); i++) {
-      bytes += events.get(i).encoded(prevKv).length;
-    }
-    watcher.setIdle(false);
-    int limit = hub.limits().fragmentBytes();
-    if (watcher.spec().fragment()
-        && events.size() > 1
-        && responses.headBytes(headerRevision, watcher.id()) + bytes >= limit) {
-      writeFragments(watcher, headerRevision, limit);
-      return;
-    }
-    stream.write(
-        responses.events(headerRevision, watcher, 0, events.size(), Math.toIntExact(bytes), false));
-  }
-
-  private void writeFragments(Watcher watcher, long headerRevision, int limit) {
-    List<SharedEvent> events = watcher.pending();
-    boolean prevKv = watcher.spec().prevKv();
-    int eventBytesLimit =
-        limit - responses.headBytes(headerRevision, watcher.id()) - FRAGMENT_FLAG_BYTES;
-    int first = 0;
-    while (first < events.size()) {
-      int bytes = events.get(first).encoded(prevKv).length;
-      int end = first + 1;
-      while (end < events.size()) {
-        int more = events.get(end).encoded(prevKv).length;
-        if ((long) bytes + more >= eventBytesLimit) {
-          break;
-        }
-        bytes += more;
-        end++;
-      }
-      stream.write(
-          responses.events(headerRevision, watcher, first, end, bytes, end < events.size()));
-      first = end;
-    }
+    outbox.write(responses.compacted(watcher.id(), compactRevision));
   }
 }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     +----> CATCHING_UP --- stream full ---> BLOCKED |
  *     |          |   ^------- drained ----------+     |
  *     |          +------------------------------------+
+ *     |          +--- a large revision ---> SENDING --+ (or back to CATCHING_UP)
  *     |          | its next revision was compacted
  *     +------> COMPACTED (its id stays taken)           any --> CLOSED
  * </pre>
@@ -33,6 +34,8 @@ final class Watcher {
     CATCHING_UP,
     /** Waits until its stream is no longer full; then it reads history. */
     BLOCKED,
+    /** Gets a revision that is too large for memory, from a {@link LargeResponse}. */
+    SENDING,
     /** Canceled because compaction has removed events that it needed. */
     COMPACTED,
     /** Canceled by the client, or its stream has closed. */
@@ -88,7 +91,12 @@ final class Watcher {
 
   /** Returns whether the watcher's filters accept a change. */
   boolean wants(ChangeEvent change) {
-    return change.delete() ? !spec.noDelete() : !spec.noPut();
+    return wants(change.delete());
+  }
+
+  /** Returns whether the watcher's filters accept deletes, or else puts. Any thread. */
+  boolean wants(boolean delete) {
+    return delete ? !spec.noDelete() : !spec.noPut();
   }
 
   /**
@@ -150,7 +158,7 @@ final class Watcher {
   /** Sets a state in which the watcher is in no tree. */
   void leaveTrees(State next) {
     Check.that(
-        next == State.BLOCKED || next == State.COMPACTED || next == State.CLOSED,
+        next != State.SYNCED && next != State.CATCHING_UP,
         "a synced watcher, or one that catches up, must be in a tree");
     state = next;
     group = null;

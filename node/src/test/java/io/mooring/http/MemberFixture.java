@@ -46,6 +46,7 @@ import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.ServiceStats;
 import io.mooring.service.WatchService;
+import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.mooring.watch.WatchResponses;
@@ -92,6 +93,7 @@ public final class MemberFixture implements AutoCloseable {
   public volatile boolean diskFull;
 
   private final ServiceLimits limits;
+  private final ResponseMemory watchResponses = ResponseMemory.ofHeap();
   private final StoreScans scans;
   private final LoginPool logins;
   private final PasswordHasher passwords;
@@ -128,7 +130,12 @@ public final class MemberFixture implements AutoCloseable {
     WatchHub hub = hub(loop);
     EtcdRoutes.watch(
         routes,
-        new WatchService(consensus, access, hub, WatchService.Bounds.of(2, ELECTION_TIMEOUT_NS)));
+        new WatchService(
+            consensus,
+            access,
+            hub,
+            WatchService.Bounds.of(2, ELECTION_TIMEOUT_NS),
+            watchResponses));
     LeaseService leases = leases(loop, access, proposer, quota);
     EtcdRoutes.lease(routes, leases);
     LocalClient client = new LocalClient(consensus, access, kv, leases, hub);

@@ -19,6 +19,7 @@ import io.mooring.machine.auth.AuthTable;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.sim.OpenAccess;
 import io.mooring.watch.HubWorld;
+import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchLimits;
 import io.mooring.watch.WatcherMemory;
 import java.nio.file.Path;
@@ -42,6 +43,7 @@ class WatchServiceTest {
   @SuppressWarnings("NullAway.Init") // set before each
   private HubWorld world;
 
+  private final ResponseMemory memory = new ResponseMemory(8 << 20);
   private AuthTable auth = AuthTable.OFF;
   private final StatusOnly consensus = new StatusOnly(this::view);
 
@@ -68,7 +70,8 @@ class WatchServiceTest {
   }
 
   private WatchService service(WatchService.Bounds bounds) {
-    return new WatchService(consensus, OpenAccess.over(consensus, world.client), world.hub, bounds);
+    return new WatchService(
+        consensus, OpenAccess.over(consensus, world.client), world.hub, bounds, memory);
   }
 
   private WatchService service() {

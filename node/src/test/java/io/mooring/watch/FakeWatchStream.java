@@ -16,6 +16,9 @@ final class FakeWatchStream implements WatchStream {
   private boolean wasFull;
   int mostQueued;
 
+  /** Number of responses that were begun in parts. */
+  int begun;
+
   /** Runs at each write. */
   Runnable onWrite = () -> {};
 
@@ -39,6 +42,12 @@ final class FakeWatchStream implements WatchStream {
       throw new AssertionError("a response that cannot be parsed", e);
     }
     onWrite.run();
+  }
+
+  @Override
+  public PartialResponse begin(int responseBytes) {
+    begun++;
+    return WatchStream.super.begin(responseBytes);
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ class WatchHubSimTest {
   private long responses;
   private long canceled;
   private long installs;
+  private long inParts;
 
   @Test
   @Covers({
@@ -54,6 +56,7 @@ class WatchHubSimTest {
     assertThat(bulk).as("responses of several revisions").isPositive();
     assertThat(canceled).as("compaction cancels").isPositive();
     assertThat(installs).as("engines replaced").isGreaterThan(SEEDS);
+    assertThat(inParts).as("responses written in parts").isPositive();
     assertThat(responses).isGreaterThan(SEEDS);
   }
 
@@ -65,6 +68,10 @@ class WatchHubSimTest {
     private final List<WatchSpec> requested = new ArrayList<>();
     private int createdCount;
     private int read;
+
+    /** The watcher whose last response announced a further fragment. */
+    private @Nullable Long fragmented;
+
     private boolean closed;
 
     Client(HubWorld world, int capacity) {
@@ -96,6 +103,8 @@ class WatchHubSimTest {
           .with(WatchLimits::sliceRevisions, 1 + random.nextInt(10))
           .with(WatchLimits::sliceBytes, 1 + random.nextInt(2000))
           .with(WatchLimits::sliceRows, 1 + random.nextInt(20))
+          .with(WatchLimits::revisionBytes, 1 + random.nextInt(600))
+          .with(WatchLimits::maxPendingEvents, random.nextInt(40))
           .with(WatchLimits::maxSlicesInFlight, 1 + random.nextInt(3))
           .build();
     }
@@ -192,6 +201,13 @@ class WatchHubSimTest {
       while (client.read < taken.size()) {
         WatchResponse response = taken.get(client.read++);
         assertThat(response.getHeader().getClusterId()).isEqualTo(0xfedcba9876543210L);
+        if (client.fragmented != null) {
+          assertThat(response.getWatchId())
+              .as("P12 a response amid fragments")
+              .isEqualTo(client.fragmented);
+          assertThat(response.getEventsCount() > 0 || response.getCompactRevision() > 0).isTrue();
+        }
+        client.fragmented = response.getFragment() ? response.getWatchId() : null;
         if (response.getCreated()) {
           WatchSpec spec = client.requested.get(client.createdCount++);
           if (response.getCanceled()) {
@@ -240,6 +256,7 @@ class WatchHubSimTest {
           bulk += checker.resumedInBulk;
           responses += checker.responses;
         }
+        inParts += client.stream.begun;
         world.client.execute(client.session::close);
       }
       world.sim.runReady();
@@ -247,6 +264,7 @@ class WatchHubSimTest {
       assertThat(world.hub.syncedCount()).as("W7").isZero();
       assertThat(world.hub.queuedBytes()).as("W7").isZero();
       assertThat(world.hub.wantsPrevKv()).as("W7").isFalse();
+      assertThat(world.pins.count()).as("W7").isZero();
       dropped += world.batchesDropped;
       installs += world.installs;
       refused += world.readsRefused;

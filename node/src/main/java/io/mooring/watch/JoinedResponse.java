@@ -1,0 +1,29 @@
+package io.mooring.watch;
+
+import io.mooring.base.WireBuffer;
+
+/** Joins the parts of a response, for a stream that can only write whole ones. */
+public final class JoinedResponse implements WatchStream.PartialResponse {
+
+  private final WatchStream stream;
+  private final int responseBytes;
+  private final WireBuffer joined = new WireBuffer(0);
+
+  /** Begins a response of the given size. */
+  public JoinedResponse(WatchStream stream, int responseBytes) {
+    this.stream = stream;
+    this.responseBytes = responseBytes;
+  }
+
+  @Override
+  public boolean tryWrite(WireBuffer part) {
+    joined.take(part);
+    if (joined.size() == responseBytes) {
+      stream.write(joined);
+    }
+    return true;
+  }
+
+  @Override
+  public void abandon() {}
+}

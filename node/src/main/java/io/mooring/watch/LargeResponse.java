@@ -1,0 +1,264 @@
+package io.mooring.watch;
+
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.base.Check;
+import io.mooring.base.WireBuffer;
+import io.mooring.watch.RevisionShares.Share;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends one watcher its share of a revision that is too large for memory. It reads a part, writes
+ * it, and reads the next when the stream is not full. The parts are fragments if the client has
+ * requested those. Otherwise they are the pieces of one response, whose size is known beforehand
+ * (P12).
+ *
+ * <p>A pin keeps the revision for as long as the client takes a part every {@link
+ * CatchUpPin#HOLD_NS}. Confined to the hub's loop, except for {@link #read}.
+ */
+final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LargeResponse.class);
+
+  /**
+   * The result of a read.
+   *
+   * @param events encoded; null if compaction has removed the revision or its previous values
+   * @param nextSub where the next part begins
+   */
+  record Part(@Nullable WireBuffer events, int nextSub, long compactRevision) {}
+
+  private final WatchHub hub;
+  private final Outbox outbox;
+  private final WatchResponses responses;
+  private final Share share;
+  private final Watcher watcher;
+  private final PinRegistry.@Nullable Pin pin;
+  private final long headerRevision;
+  private final boolean fragments;
+
+  /** Size that the events of a part stay below, unless it has only one. */
+  private final long partBytes;
+
+  private WatchStream.@Nullable PartialResponse whole;
+  private int nextSub;
+  private long sentBytes;
+  private boolean reading;
+  private boolean ended;
+
+  /**
+   * Prepares the response; nothing is read before {@link #resume}.
+   *
+   * @param pin is closed here
+   */
+  LargeResponse(
+      WatchHub hub, WatchResponses responses, Share share, PinRegistry.@Nullable Pin pin) {
+    this.hub = hub;
+    this.responses = responses;
+    this.share = share;
+    this.pin = pin;
+    watcher = share.watcher;
+    outbox = watcher.session().outbox();
+    headerRevision = hub.revision();
+    nextSub = share.firstSub;
+    int headBytes = responses.headBytes(headerRevision, watcher.id());
+    fragments = outbox.splits(watcher, share.eventCount, headBytes + share.bytes);
+    partBytes = fragments ? outbox.fragmentEventBytes(headBytes) : hub.limits().sliceBytes();
+  }
+
+  /** Reads the next part, unless one is being read or the stream is full. */
+  void resume() {
+    if (!reading && !ended && !outbox.stream().full()) {
+      reading = true;
+      hub.revisionReads().submit(this);
+    }
+  }
+
+  @Override
+  public boolean wanted() {
+    return !ended;
+  }
+
+  @Override
+  public Part read(MvccEngine engine) {
+    try (Snapshot snapshot = engine.snapshot()) {
+      Horizon horizon = Horizon.of(engine, snapshot, pin);
+      Part part = isReadable(horizon) ? read(snapshot) : null;
+      return part != null && isReadable(Horizon.of(engine, snapshot, pin))
+          ? part
+          : new Part(null, nextSub, horizon.compactRevision());
+    }
+  }
+
+  private boolean isReadable(Horizon horizon) {
+    return share.prevKv
+        ? horizon.hasPreviousOf(share.revision)
+        : share.revision >= horizon.oldest();
+  }
+
+  private Part read(Snapshot snapshot) {
+    List<byte[]> events = new ArrayList<>();
+    int bytes = 0;
+    int sub = nextSub;
+    try (ChangeCursor changes =
+        snapshot.changes(new Revision(share.revision, sub), share.revision)) {
+      while (sub <= share.lastSub && changes.next()) {
+        byte[] key = HistoryReader.copy(changes.key());
+        if (watcher.spec().range().contains(key) && watcher.wants(changes.tombstone())) {
+          byte[] encoded =
+              new SharedEvent(
+                      share.revision, HistoryReader.event(snapshot, changes, key, share.prevKv))
+                  .encoded(share.prevKv);
+          if (bytes > 0 && (long) bytes + encoded.length >= partBytes) {
+            break;
+          }
+          events.add(encoded);
+          bytes += encoded.length;
+        }
+        sub = changes.modSub() + 1;
+      }
+    }
+    WireBuffer joined = new WireBuffer(bytes);
+    events.forEach(event -> joined.bytes(event, 0, event.length));
+    return new Part(joined, sub, snapshot.state().compactRevision());
+  }
+
+  @Override
+  public void done(Part part) {
+    reading = false;
+    WireBuffer events = part.events();
+    if (ended) {
+      return;
+    }
+    if (sentBytes == 0 && watcher.state() != Watcher.State.SENDING) {
+      end(); // canceled; a response that has begun is completed first
+    } else if (events == null) {
+      compacted(part.compactRevision());
+    } else {
+      send(events, part.nextSub());
+    }
+  }
+
+  private void send(WireBuffer events, int afterSub) {
+    long startedNs = hub.loop().nowNs();
+    long afterBytes = sentBytes + events.size();
+    boolean last = afterSub > share.lastSub;
+    Check.that(
+        events.size() > 0 && (last ? afterBytes == share.bytes : afterBytes < share.bytes),
+        "a revision differs from its measurement (P12)",
+        afterBytes,
+        share.bytes);
+    boolean written =
+        fragments || (sentBytes == 0 && last) ? writeResponse(events, last) : writePiece(events);
+    if (!written || ended) {
+      return;
+    }
+    sentBytes = afterBytes;
+    nextSub = afterSub;
+    if (last) {
+      whole = null;
+      watcher.setIdle(false);
+      hub.meter().eventsSent(share.eventCount, hub.loop().nowNs() - startedNs);
+      continueAt(share.revision + 1);
+      return;
+    }
+    outbox.hold();
+    if (pin != null) {
+      pin.extend(hub.loop().nowNs() + CatchUpPin.HOLD_NS);
+    }
+    resume();
+  }
+
+  private boolean writeResponse(WireBuffer events, boolean last) {
+    WireBuffer response = responses.eventsHead(headerRevision, watcher.id(), !last);
+    response.take(events);
+    boolean admitted = outbox.stream().admits(response.size());
+    if (admitted) {
+      outbox.stream().write(response);
+    }
+    return admitted;
+  }
+
+  private boolean writePiece(WireBuffer events) {
+    if (sentBytes > 0) {
+      return Check.present(whole, "a piece without its response").tryWrite(events);
+    }
+    WireBuffer first = responses.eventsHead(headerRevision, watcher.id(), false);
+    long responseBytes = first.size() + share.bytes;
+    if (responseBytes > outbox.stream().maxResponseBytes()) {
+      refuse(responseBytes);
+      return false;
+    }
+    first.take(events);
+    WatchStream.PartialResponse begun = outbox.stream().begin((int) responseBytes);
+    boolean written = begun.tryWrite(first);
+    whole = written ? begun : null;
+    return written;
+  }
+
+  private void refuse(long responseBytes) {
+    String reason =
+        "mooring: the events of revision "
+            + share.revision
+            + " take "
+            + responseBytes
+            + " bytes, and a response on this stream may have "
+            + outbox.stream().maxResponseBytes()
+            + "; watch with the option fragment";
+    LOG.warn("canceled a watcher: {}", reason);
+    watcher.session().cancel(watcher, reason);
+    end();
+  }
+
+  private void compacted(long compactRevision) {
+    if (fragments && sentBytes > 0) {
+      if (watcher.state() == Watcher.State.SENDING) {
+        watcher.session().cancelCompacted(watcher, compactRevision);
+      }
+      end();
+      return;
+    }
+    abandon();
+    // Catching up decides again: it cancels the watcher, or goes on without previous values.
+    continueAt(share.revision);
+  }
+
+  private void continueAt(long revision) {
+    if (watcher.state() == Watcher.State.SENDING) {
+      watcher.raiseMinRevision(revision);
+      hub.add(watcher);
+    }
+    end();
+  }
+
+  private void abandon() {
+    WatchStream.PartialResponse begun = whole;
+    whole = null;
+    if (begun != null) {
+      begun.abandon();
+    }
+  }
+
+  private void end() {
+    if (!ended) {
+      close();
+      outbox.largeResponseEnded();
+    }
+  }
+
+  /** Releases what the response holds, and writes nothing more. */
+  void close() {
+    ended = true;
+    abandon();
+    if (pin != null) {
+      pin.close();
+    }
+  }
+}

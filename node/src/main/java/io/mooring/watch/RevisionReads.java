@@ -1,0 +1,104 @@
+package io.mooring.watch;
+
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.read.ReaderPool;
+import java.util.ArrayDeque;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a hub's reads of large revisions, a few at a time: their results take memory that no stream
+ * accounts for yet. A read that fails, or finds all readers busy, is tried again. Confined to the
+ * hub's loop.
+ */
+final class RevisionReads {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RevisionReads.class);
+
+  /** A read that may be repeated. Only {@link #read} runs outside the hub's loop. */
+  interface Read<T> {
+
+    /** Returns whether some watcher still waits for the result. */
+    boolean wanted();
+
+    T read(MvccEngine engine);
+
+    void done(T result);
+
+    /** Called instead of {@link #done} if the read was not {@link #wanted} at its turn. */
+    default void dropped() {}
+  }
+
+  private final WatchHub hub;
+  private final ReaderPool readers;
+  private final ArrayDeque<Read<?>> waiting = new ArrayDeque<>();
+  private int running;
+  private boolean retryScheduled;
+
+  RevisionReads(WatchHub hub, ReaderPool readers) {
+    this.hub = hub;
+    this.readers = readers;
+  }
+
+  /** Queues a read; there is at most one for each stream and each group of watchers. */
+  void submit(Read<?> read) {
+    waiting.add(read);
+    startReads();
+  }
+
+  boolean isIdle() {
+    return running == 0 && waiting.isEmpty();
+  }
+
+  private void startReads() {
+    while (running < hub.limits().maxSlicesInFlight() && !retryScheduled && !waiting.isEmpty()) {
+      Read<?> read = waiting.remove();
+      MvccEngine engine = hub.latestView().engine();
+      if (!read.wanted()) {
+        hub.loop().execute(read::dropped);
+      } else if (readers.offer(() -> run(read, engine))) {
+        running++;
+      } else {
+        retryLater(read);
+      }
+    }
+  }
+
+  /** Runs on a reader thread. */
+  private <T> void run(Read<T> read, MvccEngine engine) {
+    try {
+      T result = read.read(engine);
+      hub.loop().execute(() -> succeeded(read, result));
+    } catch (Throwable fault) {
+      hub.loop().execute(() -> failed(read, fault));
+    }
+  }
+
+  private <T> void succeeded(Read<T> read, T result) {
+    running--;
+    read.done(result);
+    startReads();
+  }
+
+  private void failed(Read<?> read, Throwable fault) {
+    running--;
+    if (read.wanted()) {
+      LOG.warn("reading a large revision for watchers failed; trying again", fault);
+    }
+    retryLater(read);
+  }
+
+  private void retryLater(Read<?> read) {
+    waiting.add(read);
+    if (!retryScheduled) {
+      retryScheduled = true;
+      hub.loop()
+          .timer(
+              CatchUp.RETRY_NS,
+              () -> {
+                retryScheduled = false;
+                startReads();
+              });
+    }
+  }
+}
