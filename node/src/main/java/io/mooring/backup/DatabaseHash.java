@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class DatabaseHash implements EtcdDatabase.Sink {
 
   private static final String META = "meta";
-  private static final Set<String> IGNORED = Set.of("consistent_index", "term", "storageVersion");
+  private static final Set<String> IGNORED = Set.of("consistent_index", "term");
 
   private final EtcdDatabase database;
   private final CRC32C crc = new CRC32C();

@@ -55,15 +55,16 @@ final class EtcdDatabase implements AutoCloseable {
    * Creates the database of a view.
    *
    * @param pinned is closed with this object
-   * @param version of the cluster and of its storage, such as {@code 3.7.0}
+   * @param clusterVersion such as {@code 3.7.0}; null for a backup
    * @param memoryBytes for sorting
    * @param directory for what takes more
    */
-  EtcdDatabase(PinnedHistory pinned, String version, int memoryBytes, Path directory) {
+  EtcdDatabase(
+      PinnedHistory pinned, @Nullable String clusterVersion, int memoryBytes, Path directory) {
     this.pinned = pinned;
     this.history = new HistoryScan(pinned);
     this.view = pinned.view();
-    this.small = new SmallBuckets(view, version);
+    this.small = new SmallBuckets(view, clusterVersion);
     this.sorter = new RevisionSorter(memoryBytes, directory);
     long compacted = view.compactRevision();
     this.unsorted = compacted > 0 ? history.new Keys(compacted, this::sort) : null;

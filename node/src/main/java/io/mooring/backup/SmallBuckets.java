@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the small tables of a view as etcd's buckets. Numbers are big-endian and have 8 bytes,
@@ -30,7 +31,7 @@ import java.util.TreeMap;
  *                    authRevision           ->  number
  *   authRoles        name                   ->  role
  *   authUsers        name                   ->  user
- *   cluster          clusterVersion         ->  such as 3.7.0
+ *   cluster          clusterVersion         ->  such as 3.7.0; not in a backup
  *   lease            id                     ->  | 08 id | 10 TTL | 18 remaining TTL |
  *   members          id                     ->  member in JSON
  *   members_removed  id                     ->  "removed"
@@ -38,24 +39,27 @@ import java.util.TreeMap;
  *                    consistent_index, term ->  numbers: the last applied entry
  *                    finishedCompactRev     ->  revision, as the keys of the bucket "key"
  *                    scheduledCompactRev    ->  the same
- *                    storageVersion         ->  such as 3.7.0
  * </pre>
+ *
+ * <p>A backup names no version, neither of the cluster nor of the storage: etcd refuses a database
+ * that claims a later version than its own. Without them, every etcd from 3.4 on takes the file for
+ * one of 3.5, whose buckets are the same, and records its own versions after the start.
  */
 final class SmallBuckets {
 
   private static final byte[] NOTHING = {};
 
   private final View view;
-  private final String version;
+  private final @Nullable String clusterVersion;
 
   /**
    * Prepares the buckets.
    *
-   * @param version of the cluster and of its storage
+   * @param clusterVersion null for a backup
    */
-  SmallBuckets(View view, String version) {
+  SmallBuckets(View view, @Nullable String clusterVersion) {
     this.view = view;
-    this.version = version;
+    this.clusterVersion = clusterVersion;
   }
 
   /** Lists the buckets before {@code key}, in ascending order. */
@@ -79,7 +83,9 @@ final class SmallBuckets {
     }
     list("authUsers", users, sink);
     Map<byte[], byte[]> cluster = sorted();
-    cluster.put(text("clusterVersion"), text(version));
+    if (clusterVersion != null) {
+      cluster.put(text("clusterVersion"), text(clusterVersion));
+    }
     list("cluster", cluster, sink);
   }
 
@@ -126,7 +132,6 @@ final class SmallBuckets {
     meta.put(text("confState"), text(configuration.put("auto_leave", false).encode()));
     meta.put(text("consistent_index"), number(view.appliedIndex()));
     meta.put(text("term"), number(view.appliedTerm()));
-    meta.put(text("storageVersion"), text(version));
     if (view.compactRevision() >= 0) {
       ByteBuffer stored = new StoredEntry().revision(view.compactRevision(), 0);
       byte[] revision = new byte[stored.remaining()];

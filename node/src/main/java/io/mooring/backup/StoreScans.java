@@ -83,7 +83,7 @@ public final class StoreScans {
    * Computes etcd's Hash: the CRC-32C of its whole database, without what differs between members.
    *
    * @param loop the future completes there
-   * @param version of the storage, such as {@code 3.7.0}
+   * @param version of the cluster, such as {@code 3.7.0}
    * @param ended whether the call has ended; asked on the loop before each slice
    */
   public Future<Integer> databaseHash(Loop loop, View view, String version, BooleanSupplier ended) {
@@ -102,7 +102,7 @@ public final class StoreScans {
    * Begins a snapshot of a view, as a file that etcd can open.
    *
    * @param loop the future completes there
-   * @param version of the storage, such as {@code 3.7.0}
+   * @param version for the messages, such as {@code 3.7.0}; the file names none
    * @param ended whether the call has ended; asked on the loop before each slice
    * @return once the size of the file is known; the caller closes it
    */
@@ -113,7 +113,7 @@ public final class StoreScans {
       return Future.failedFuture(REFUSAL.exception());
     }
     DatabaseStream stream =
-        new DatabaseStream(new EtcdDatabase(history, version, memoryBytes, directory));
+        new DatabaseStream(new EtcdDatabase(history, null, memoryBytes, directory));
     long beganNs = loop.nowNs();
     return run(loop, ended, history::extend, () -> stream.prepare() ? stream : null)
         .map(

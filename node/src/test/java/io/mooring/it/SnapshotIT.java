@@ -9,8 +9,17 @@ import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.bolt.BoltReader;
+import io.mooring.local.SnapshotCommand;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -56,6 +65,25 @@ class SnapshotIT {
         assertThat(leases(theirs)).isEqualTo(leases(ours)).contains("ID: -7");
       }
     }
+  }
+
+  /** Newer releases of etcd 3.4, and 3.6, refuse a database that names a later version. */
+  @Test
+  void aSnapshotNamesNoVersion() throws IOException {
+    Path snapshot = temp.resolve("snapshot.db");
+    try (TestNode mooring = TestNode.start(temp.resolve("mooring"), "memory")) {
+      PrintStream quiet = new PrintStream(OutputStream.nullOutputStream());
+      String endpoint = "--endpoints=127.0.0.1:" + mooring.clientPort();
+      SnapshotCommand.run(List.of("save", snapshot.toString(), endpoint), Set.of(), quiet, quiet);
+    }
+    List<String> names = new ArrayList<>();
+    try (BoltReader database = BoltReader.open(snapshot)) {
+      for (String bucket : List.of("cluster", "meta")) {
+        database.read(
+            bucket, (key, value) -> names.add(StandardCharsets.UTF_8.decode(key).toString()));
+      }
+    }
+    assertThat(names).containsExactly("confState", "consistent_index", "term");
   }
 
   private static String keys(RawClient client) {
