@@ -2,63 +2,107 @@ package io.mooring.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.check.Report;
-import io.mooring.it.ServerProcess;
+import io.mooring.it.RawClient;
+import io.mooring.it.Release;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A cluster changes from a previous build to this one under load, one member at a time, as
- * docs/production.md describes. Then it goes back, which works as long as the formats are the same.
- *
- * <p>The previous build cannot be downloaded: build it from an older commit and name its jar, as in
- * {@code -Dprevious.jar=/tmp/previous/mooring.jar}. Without it the test is skipped.
- */
+/** Members of {@link Release#FIRST_PROTOCOL} and of this build work in one cluster. */
 @Tag("long")
 class RollingUpgradeIT {
 
-  private static final int MEMBERS = 3;
   private static final int CLIENTS = 8;
   private static final int ANSWERS = 150;
+  private static final String NO_HELD_LOG = "--max-held-log-bytes=0";
+
+  /** Together, so many puts of a megabyte exceed the log that a member keeps in memory. */
+  private static final int LARGE_PUTS = 84;
 
   @TempDir Path temp;
 
+  /** One member at a time, as docs/production.md describes, and then back. */
   @Test
   void clientsKeepWritingWhileMembersChangeTheirVersion(TestReporter reporter) {
-    String jar = System.getProperty("previous.jar", "");
-    Assumptions.assumeFalse(jar.isEmpty(), "SKIPPED no previous build: give -Dprevious.jar=FILE");
-    Program previous = previous(jar);
-    Program present = Program.mooring("lmdb");
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
-    try (ServerCluster cluster = ServerCluster.start(temp, previous, MEMBERS);
-        Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
-      for (Program next : List.of(present, previous)) {
-        for (int member = 0; member < MEMBERS; member++) {
-          load.awaitAnswers(ANSWERS);
-          cluster.sigterm(member);
-          cluster.becomes(member, next);
-          cluster.restart(member);
-          cluster.awaitLeader();
+    List<Program> previous = Stream.of("lmdb", "rocksdb", "memory").map(this::previous).toList();
+    long seed = Long.getLong("history.seed", 1);
+    try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
+      try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
+        for (List<Program> next : List.of(Program.mixed(), previous)) {
+          for (int member = 0; member < next.size(); member++) {
+            load.awaitAnswers(ANSWERS);
+            cluster.sigterm(member);
+            cluster.becomes(member, next.get(member));
+            cluster.restart(member);
+            // Each version leads members of the other one, for a while.
+            makeLeader(cluster, member);
+          }
         }
+        load.awaitAnswers(ANSWERS);
+        Report report = load.judge();
+        reporter.publishEntry("upgrade and back", report.toString());
+        assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
       }
-      load.awaitAnswers(ANSWERS);
-      Report report = load.judge();
-      reporter.publishEntry("upgrade and back", report.toString());
-      assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
+      assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
     }
   }
 
-  /** Returns the previous build, without the class archive, which belongs to this one. */
-  private static Program previous(String jar) {
-    List<String> command = new ArrayList<>(ServerProcess.jvm());
-    command.addAll(List.of("-jar", jar, "--storage-engine", "lmdb"));
-    return new Program("previous", command);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachVersionLoadsTheSnapshotOfTheOther(boolean previousSends) {
+    Program previous = previous("lmdb", NO_HELD_LOG);
+    Program present = Program.mooring("lmdb", NO_HELD_LOG);
+    Program sender = previousSends ? previous : present;
+    List<Program> programs = List.of(sender, sender, previousSends ? present : previous);
+    try (ServerCluster cluster = ServerCluster.start(temp, programs);
+        Puts puts = new Puts(cluster, 30_000)) {
+      cluster.awaitLeader();
+      cluster.sigterm(2);
+      int leader = cluster.awaitLeaderAmong(0, 1);
+      String value = "v".repeat(1_000_000);
+      for (int i = 0; i < LARGE_PUTS; i++) {
+        puts.put(leader, "k" + i % 4, value).value();
+      }
+      cluster.restart(2);
+      Awaitility.await().until(() -> cluster.output(2).contains("installed a transfer snapshot"));
+      assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
+    }
+  }
+
+  private static void makeLeader(ServerCluster cluster, int member) {
+    MoveLeaderRequest request =
+        MoveLeaderRequest.newBuilder().setTargetID(cluster.memberId(member)).build();
+    Awaitility.await("a hand-over")
+        .until(
+            () -> {
+              try (RawClient leader =
+                  new RawClient(cluster.clientPorts().get(cluster.awaitLeader()))) {
+                return leader
+                    .call(
+                        "etcdserverpb.Maintenance/MoveLeader",
+                        request,
+                        MoveLeaderResponse.getDefaultInstance())
+                    .ok();
+              }
+            });
+  }
+
+  private Program previous(String engine, String... flags) {
+    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command());
+    command.add("--storage-engine=" + engine);
+    command.addAll(List.of(flags));
+    return new Program("previous-" + engine, command);
   }
 }

@@ -1,0 +1,37 @@
+package io.mooring.it;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The releases with which this build must stay compatible. {@code .ci/releases DIRECTORY} builds
+ * their jars from the history, and {@code -Dreleases=DIRECTORY} gives them to the tests.
+ */
+public enum Release {
+
+  /** The first with format 1 of the data directory. Its members cannot talk to later ones. */
+  FIRST_FORMAT("a24b5fe"),
+
+  /** The first whose backups stay readable, and whose members work with all later ones. */
+  FIRST_PROTOCOL("a915225d");
+
+  private final String commit;
+
+  Release(String commit) {
+    this.commit = commit;
+  }
+
+  /** Returns the command that runs this release. Skips the test if its jar is missing. */
+  public List<String> command() {
+    Path jar = Path.of(System.getProperty("releases", ""), commit + ".jar").toAbsolutePath();
+    assumeTrue(Files.exists(jar), "SKIPPED no jar of " + commit + ": see .ci/releases");
+    // The class archive belongs to this build's jar.
+    List<String> command = new ArrayList<>(ServerProcess.jvm());
+    command.addAll(List.of("-jar", jar.toString()));
+    return command;
+  }
+}
