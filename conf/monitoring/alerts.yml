@@ -128,7 +128,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ $value | humanize }} leases are not renewed in time'
-          description: 'Many clients cannot reach the leader {{ $labels.instance }}. Their leases are kept for five minutes, and then begin to expire.'
+          description: 'Many clients cannot reach the leader {{ $labels.instance }}. Their leases are kept for up to five times their TTL, and at most five minutes.'
 
   - name: mooring-process
     rules:

@@ -1,109 +1,176 @@
 package io.mooring.lease;
 
+import com.google.protobuf.TextFormat;
+import io.mooring.base.Check;
+import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseKeys.Group;
+import io.mooring.lease.LeaseKeys.Share;
+import io.mooring.lease.LeaseKeys.Summary;
+import it.unimi.dsi.fastutil.ints.Int2ObjectOpenHashMap;
+import it.unimi.dsi.fastutil.longs.LongArrayList;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a service registry from emptying itself. When a network splits or a leader stalls,
- * thousands of healthy instances miss their renewals. If all of their leases expired, nobody would
- * find them any more. So when too many leases run out together, the guard holds them: they stay,
- * and a renewal that comes late still saves its lease. Those without a renewal after {@link
- * ExpiryHold#HOLD_NS} are taken for dead, and expire at a limited rate.
+ * Keeps a service registry from emptying itself; off until it is {@link #enable enabled}. When a
+ * network splits, thousands of healthy instances miss their renewals. The guard holds their leases
+ * past the deadline, and a renewal that comes late still saves its lease.
  *
- * <p>A lease runs out when less than a quarter of its TTL is left. Clients renew after a third of
- * the TTL, so healthy leases never get there, and a failure is seen before the first lease of it
- * expires. These are too many:
+ * <pre>
+ *             renewed in time             a quarter of                deadline, and
+ *             for half a TTL              the TTL is left             its group is held
+ *   ordinary ────────────────► regular ─────────────────► runs out ──────────────────► held
+ *      ▲                                                      │                          │
+ *      └────────────────────────── renewed ───────────────────┴──────────────────────────┘
+ * </pre>
+ *
+ * <p>Clients renew after a third of the TTL, so healthy leases never run out, and an outage is seen
+ * before its first lease expires. For example, 3,000 of 10,000 instances with a TTL of 60 s lose
+ * their network. When the first lease should expire, 2,250 have less than 15 s left. {@link
+ * ExpiryHold} decides whether that is too many, among all leases or under a {@link GuardedPrefix}.
+ *
+ * <p>A hold breaks the guarantee that a lease ends on time, so it has narrow limits (L11):
  *
  * <ul>
- *   <li>more than a share of all leases, at any time;
- *   <li>more than {@link #FEW} leases that have not been renewed since renewals were impossible: at
- *       a change of leader, in a pause of this process, or while its disk hung;
- *   <li>more than a share of the keys under a prefix, see {@link PrefixGuard}.
+ *   <li>Only a lease that this leader saw renewed regularly is counted or held. A hold therefore
+ *       ends with the term, and the next leader cannot begin it again.
+ *   <li>A lease is held for at most {@link #HOLD_TTLS} times its TTL, and {@link #MAX_HOLD_NS}.
+ *   <li>A lease with the key of a lock or an election is never held, nor one whose keys are
+ *       unknown. They are read when the lease begins to run out, and again while it is held.
  * </ul>
- *
- * <p>For example, 3,000 of 10,000 instances with a TTL of 60 s lose their network. Forty seconds
- * later the first of their leases run out. When the first one should expire, 2,250 have less than
- * 15 s left, which is more than 15%.
- *
- * <p>{@link #FEW} leases or less never begin a hold of all leases, and end it once no client has
- * come back for {@link ExpiryHold#RETURN_NS}. So dead instances disappear in time, and small
- * clusters behave like etcd. A lease that has never been renewed is not held: its user wants it to
- * end. A new leader cannot know this, and takes all older leases for renewed ones.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */
 final class ExpiryGuard {
 
-  /** Number of leases that may always expire together. */
-  static final int FEW = 1_000;
+  static final int HOLD_TTLS = 5;
+  static final long MAX_HOLD_NS = TimeUnit.MINUTES.toNanos(5);
 
-  /** How long the effects of a disturbance may last. */
-  private static final long SETTLE_NS = TimeUnit.MINUTES.toNanos(5);
+  /** Least time between two reviews of the holds, and two batches of routine look-ups. */
+  private static final long REVIEW_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** How long after its deadline a lease may wait for the look-ups of {@link PrefixGuard}. */
-  private static final long LOOKUP_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
+  /** Age at which the keys of a held lease are read again: its client may have taken a lock. */
+  private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Between two decisions. In the meantime all leases that are due expire, or none of them. */
-  private static final long DECISION_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-
+  private final Loop loop;
   private final DeadlineQueue queue;
   private final LeaseMeter meter;
-  private final int percent;
-  private final ExpiryHold all = new ExpiryHold("leases");
 
-  /** Null unless prefixes are guarded. */
-  private @Nullable PrefixGuard prefixes;
+  /** Null while the guard is off. No lease becomes regular then. */
+  private @Nullable GuardSettings settings;
 
-  /** Number of leases that run out, which have the flag {@link Lessor#RUNNING_OUT}. */
-  private int runningOut;
+  private @Nullable KeyLookups<RunningOut> lookups;
 
-  /** Those of them that have been renewed since renewals were impossible. */
-  private int renewedSince;
+  /** By slot: the first of the renewals of a lease that have followed each other in time. */
+  private final LongArrayList seriesStartNs = new LongArrayList();
 
-  /** When renewals became possible again after they had not been. */
-  private long disturbedNs;
+  /** The leases with the flag {@link Lessor#RUNNING_OUT}, by slot. */
+  private final Int2ObjectOpenHashMap<RunningOut> runningOut = new Int2ObjectOpenHashMap<>();
 
-  private long decidedNs;
+  private ExpiryHold all = allLeases(0, 0);
 
-  /**
-   * Creates the guard of a queue.
-   *
-   * @param percent share of the leases that may run out together; 0 for no limit
-   */
-  ExpiryGuard(DeadlineQueue queue, LeaseMeter meter, int percent) {
-    this.queue = queue;
-    this.meter = meter;
-    this.percent = percent;
-  }
+  /** The groups of keys that have a lease which runs out. */
+  private final Map<Group, ExpiryHold> groups = new LinkedHashMap<>();
 
-  /** Adds the shares of prefixes, before any lease runs out. */
-  void add(PrefixGuard guard) {
-    prefixes = guard;
-  }
+  private long reviewedNs;
 
-  /** Takes note that leases could not be renewed until now. */
-  void disturbed(long nowNs) {
-    disturbedNs = nowNs;
-    renewedSince = 0; // a lease that runs out was renewed long ago
-    decidedNs = nowNs - DECISION_INTERVAL_NS; // the last decision is out of date
-  }
+  /** A regular lease with less than a quarter of its TTL left. */
+  private static final class RunningOut {
+    final int slot;
+    final long baseline;
+    final List<Part> parts = new ArrayList<>(0);
+    boolean keysKnown;
+    boolean hasLock;
+    long keysReadNs;
 
-  /** Lets go of all leases, because this member does not lead any more. */
-  void reset() {
-    runningOut = 0;
-    renewedSince = 0;
-    all.reset();
-    meter.held = 0;
-    if (prefixes != null) {
-      prefixes.reset();
+    RunningOut(int slot, long baseline) {
+      this.slot = slot;
+      this.baseline = baseline;
     }
   }
 
-  // The leases that run out.
+  /** What a lease that runs out contributes to a group of keys. */
+  private record Part(Group group, ExpiryHold hold, int keys, long baseline) {}
+
+  ExpiryGuard(Loop loop, DeadlineQueue queue, LeaseMeter meter) {
+    this.loop = loop;
+    this.queue = queue;
+    this.meter = meter;
+  }
+
+  /** Turns the guard on, before any lease is renewed. */
+  void enable(GuardSettings enabled) {
+    settings = enabled;
+    lookups = new KeyLookups<>(enabled.keys(), lease -> queue.id(lease.slot), this::keysFound);
+    reset();
+  }
+
+  /** Forgets all leases, because this member does not lead any more. */
+  void reset() {
+    if (settings != null) {
+      all = allLeases(settings.percent(), settings.minLeases());
+      lookups().clear();
+      runningOut.clear();
+      groups.clear();
+      reviewedNs = loop.nowNs();
+      meter.held = 0;
+    }
+  }
+
+  private static ExpiryHold allLeases(int percent, int minLeases) {
+    return new ExpiryHold("leases", percent == 0 ? 100 : percent, minLeases);
+  }
+
+  private KeyLookups<RunningOut> lookups() {
+    return Check.present(lookups, "the expiry guard is off");
+  }
+
+  // The states of a lease.
+
+  /** Takes note of a renewal, before the deadline moves and {@link Lessor#RENEWED} is set. */
+  void renewing(int slot, long nowNs) {
+    if (settings == null) {
+      return;
+    }
+    boolean late = queue.has(slot, Lessor.RUNNING_OUT) || runsOutNs(slot) - nowNs <= 0;
+    if (late || !queue.has(slot, Lessor.RENEWED)) {
+      forget(slot, true);
+      if (slot >= seriesStartNs.size()) {
+        seriesStartNs.size(Math.max(slot + 1, 2 * seriesStartNs.size()));
+      }
+      seriesStartNs.set(slot, nowNs);
+    } else if (!queue.has(slot, Lessor.REGULAR)
+        && nowNs - seriesStartNs.getLong(slot) >= ttlNs(slot) / 2) {
+      queue.set(slot, Lessor.REGULAR, true);
+      all.addHealthy(1);
+    }
+  }
+
+  /** Takes note that a lease is about to be removed from the queue. */
+  void removing(int slot) {
+    forget(slot, false);
+  }
+
+  /** Makes a lease an ordinary one again. */
+  private void forget(int slot, boolean keepsKeys) {
+    if (queue.has(slot, Lessor.RUNNING_OUT)) {
+      RunningOut lease = runningOut.remove(slot);
+      lookups().cancel(lease);
+      all.endRunningOut(1, lease.baseline);
+      lease.parts.forEach(part -> leaveGroup(part, keepsKeys));
+    } else if (queue.has(slot, Lessor.REGULAR)) {
+      all.addHealthy(-1);
+    }
+    queue.set(slot, Lessor.REGULAR | Lessor.RUNNING_OUT, false);
+  }
 
   /** Returns when a lease has to be looked at: when it begins to run out, or at its deadline. */
   long lookNs(int slot) {
-    return willRunOut(slot) ? runsOutNs(slot) : queue.deadlineNs(slot);
+    return queue.has(slot, Lessor.REGULAR) ? runsOutNs(slot) : queue.deadlineNs(slot);
   }
 
   /**
@@ -111,132 +178,109 @@ final class ExpiryGuard {
    * of many leases comes to its deadline, all those that run out by then have been counted.
    */
   boolean beginsToRunOut(int slot, long nowNs) {
-    if (!willRunOut(slot) || runsOutNs(slot) - nowNs > 0) {
+    if (!queue.has(slot, Lessor.REGULAR) || runsOutNs(slot) - nowNs > 0) {
       return false;
     }
+    queue.set(slot, Lessor.REGULAR, false);
     queue.set(slot, Lessor.RUNNING_OUT, true);
-    runningOut++;
-    renewedSince += renewedSinceDisturbance(slot) ? 1 : 0;
-    if (prefixes != null) {
-      prefixes.beginsToRunOut(slot, queue.id(slot));
-    }
+    RunningOut lease = new RunningOut(slot, all.beginRunningOut(1));
+    runningOut.put(slot, lease);
+    lookups().addUrgent(lease);
     return true;
   }
 
-  /** Takes note that a lease is about to be renewed or removed. */
-  void endsRunningOut(int slot) {
-    if (queue.has(slot, Lessor.RUNNING_OUT)) {
-      queue.set(slot, Lessor.RUNNING_OUT, false);
-      runningOut--;
-      renewedSince -= renewedSinceDisturbance(slot) ? 1 : 0;
-      if (prefixes != null) {
-        prefixes.endsRunningOut(slot);
+  private long runsOutNs(int slot) {
+    return queue.deadlineNs(slot) - ttlNs(slot) / 4;
+  }
+
+  private long ttlNs(int slot) {
+    return TimeUnit.SECONDS.toNanos(queue.ttlSeconds(slot));
+  }
+
+  // The keys of leases that run out.
+
+  private void keysFound(RunningOut lease, Summary keys) {
+    for (Share share : keys.shares()) {
+      if (!lease.keysKnown) {
+        joinGroup(lease, share);
+      } else if (groups.containsKey(share.group())) {
+        groups.get(share.group()).resize(share.groupKeys()); // instances may have been replaced
       }
+    }
+    lease.keysKnown = true;
+    lease.keysReadNs = loop.nowNs();
+    lease.hasLock = keys.hasLock();
+    if (lease.hasLock) {
+      queue.dueBy(lease.slot, queue.deadlineNs(lease.slot));
     }
   }
 
-  /** Returns the number of leases with less than a quarter of their TTL left. */
-  int runningOut() {
-    return runningOut;
+  private void joinGroup(RunningOut lease, Share share) {
+    ExpiryHold hold = groups.computeIfAbsent(share.group(), ExpiryGuard::keysUnder);
+    hold.resize(share.groupKeys());
+    lease.parts.add(
+        new Part(share.group(), hold, share.keys(), hold.beginRunningOut(share.keys())));
   }
 
-  /** Returns how many of them have not been renewed since renewals were impossible. */
-  int missing() {
-    return runningOut - renewedSince;
+  private static ExpiryHold keysUnder(Group group) {
+    String what = "keys under " + TextFormat.escapeBytes(group.prefix());
+    return new ExpiryHold(what, group.rule().percent(), 1);
   }
 
-  private boolean willRunOut(int slot) {
-    return (percent > 0 || prefixes != null)
-        && queue.has(slot, Lessor.HAS_CLIENT)
-        && !queue.has(slot, Lessor.RUNNING_OUT);
-  }
-
-  private long runsOutNs(int slot) {
-    return queue.deadlineNs(slot) - TimeUnit.SECONDS.toNanos(queue.ttlSeconds(slot)) / 4;
-  }
-
-  private boolean renewedSinceDisturbance(int slot) {
-    long renewedNs = queue.deadlineNs(slot) - TimeUnit.SECONDS.toNanos(queue.ttlSeconds(slot));
-    return queue.has(slot, Lessor.RENEWED) && renewedNs - disturbedNs > 0;
+  private void leaveGroup(Part part, boolean keepsKeys) {
+    part.hold.endRunningOut(part.keys, part.baseline);
+    part.hold.addHealthy(keepsKeys ? part.keys : 0);
+    if (part.hold.leasesRunningOut() == 0) {
+      part.hold.decide(loop.nowNs()); // logs the end of a hold
+      groups.remove(part.group);
+    }
   }
 
   // Whether leases are held.
 
-  /**
-   * Returns whether a lease that is past its deadline, and that this member may revoke, expires.
-   */
-  boolean mayExpire(int slot, long nowNs) {
-    if (!queue.has(slot, Lessor.RUNNING_OUT)) {
-      return true; // it has never been renewed, or the guard is off
-    }
-    decideIfDue(nowNs);
-    PrefixGuard guard = prefixes;
-    boolean allowed =
-        guard == null || (!awaitsKeys(guard, slot, nowNs) && guard.allowsExpiry(slot, nowNs));
-    if (!allowed || !all.allowsExpiry(nowNs)) {
-      return false;
-    }
-    all.expired(nowNs, 1, limit());
-    if (guard != null) {
-      guard.expired(slot, nowNs);
-    }
-    return true;
-  }
-
   /** Returns whether a lease that is past its deadline is held, so that a renewal is welcome. */
   boolean holds(int slot, long nowNs) {
-    decideIfDue(nowNs);
-    PrefixGuard guard = prefixesOf(slot);
-    return all.isHolding()
-        || (guard != null && (awaitsKeys(guard, slot, nowNs) || guard.holds(slot, nowNs)));
+    if (!queue.has(slot, Lessor.RUNNING_OUT) || nowNs - holdEndNs(slot) >= 0) {
+      return false;
+    }
+    RunningOut lease = runningOut.get(slot);
+    if (!lease.keysKnown || lease.hasLock) {
+      return false;
+    }
+    boolean held = all.decide(nowNs);
+    for (Part part : lease.parts) {
+      held |= part.hold.decide(nowNs);
+    }
+    if (held && nowNs - lease.keysReadNs >= KEYS_MAX_AGE_NS) {
+      lookups().addRoutine(lease);
+    }
+    return held;
+  }
+
+  /** Returns when a lease expires even if its group is held. */
+  long holdEndNs(int slot) {
+    return queue.deadlineNs(slot) + HOLD_TTLS * Math.min(ttlNs(slot), MAX_HOLD_NS / HOLD_TTLS);
   }
 
   /** Takes note that a lease which is held is about to be renewed. */
   void saved(int slot, long nowNs) {
     meter.saved.increment();
     all.saved(nowNs);
-    PrefixGuard guard = prefixesOf(slot);
-    if (guard != null) {
-      guard.saved(slot, nowNs);
-    }
+    runningOut.get(slot).parts.forEach(part -> part.hold.saved(nowNs));
   }
 
-  /** Goes on with what no single lease causes. Called after the due leases, on every tick. */
+  /** Starts look-ups, and ends holds that are over. Called after the due leases. */
   void review(long nowNs) {
-    if (all.isHolding() || (prefixes != null && (prefixes.isHolding() || meter.held > 0))) {
-      decideIfDue(nowNs);
-    }
-    if (prefixes != null) {
-      prefixes.lookUp();
-    }
-  }
-
-  private @Nullable PrefixGuard prefixesOf(int slot) {
-    return queue.has(slot, Lessor.RUNNING_OUT) ? prefixes : null;
-  }
-
-  /** A lease that runs out alone need not wait for its keys: no prefix would hold it. */
-  private boolean awaitsKeys(PrefixGuard guard, int slot, long nowNs) {
-    return runningOut > 1
-        && nowNs - queue.deadlineNs(slot) < LOOKUP_WAIT_NS
-        && guard.isUndecided(slot, nowNs);
-  }
-
-  private int limit() {
-    return (int) Math.max(FEW, (long) queue.size() * percent / 100);
-  }
-
-  private void decideIfDue(long nowNs) {
-    if (nowNs - decidedNs < DECISION_INTERVAL_NS) {
+    if (settings == null || nowNs - reviewedNs < REVIEW_NS) {
       return;
     }
-    decidedNs = nowNs;
-    if (percent > 0) {
-      boolean settled = nowNs - disturbedNs >= SETTLE_NS;
-      boolean tooMany = runningOut > limit() || (!settled && missing() > FEW);
-      all.decide(nowNs, runningOut, queue.size(), tooMany, runningOut <= FEW);
+    reviewedNs = nowNs;
+    lookups().start();
+    int heldInGroups = 0; // a lease counts once in each of its groups
+    for (ExpiryHold hold : groups.values()) {
+      heldInGroups += hold.isHolding() && hold.decide(nowNs) ? hold.leasesRunningOut() : 0;
     }
-    int heldByPrefixes = prefixes == null ? 0 : prefixes.review(nowNs);
-    meter.held = all.isHolding() ? runningOut : Math.min(runningOut, heldByPrefixes);
+    boolean holdsAll = all.isHolding() && all.decide(nowNs);
+    meter.held = holdsAll ? runningOut.size() : Math.min(runningOut.size(), heldInGroups);
   }
 }

@@ -1,18 +1,23 @@
 package io.mooring.lease;
 
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the expiry of a group of leases is held: of all leases, or of those under a prefix.
+ * Decides whether the expiry of a group is held. The group consists of all regularly renewed
+ * leases, or of the keys under a prefix.
+ *
+ * <p>The number of leases that run out does not tell an outage from a workload whose clients come
+ * and go without revoking. But in such a workload new leases replace the abandoned ones. So what
+ * counts is the <i>loss</i>: by how much the healthy part of the group has shrunk since those
+ * leases began to run out.
  *
  * <pre>
- *            too many run out               HOLD_NS later
- *   released ───────────────► none expires ──────────────► they expire at a limited rate
- *      ▲                           │                                   │
- *      └── few are left, and none has come back for RETURN_NS          │
- *      └── no longer too many ─────────────────────────────────────────┘
+ *                    healthy            running out   loss
+ *   outage           10,000 → 7,000     3,000         3,000
+ *   steady workload  10,000 → 10,000    3,000         0
  * </pre>
  *
  * <p>Confined to the event loop of {@link ExpiryGuard}.
@@ -21,69 +26,75 @@ final class ExpiryHold {
 
   private static final Logger LOG = LoggerFactory.getLogger(ExpiryHold.class);
 
-  /** How long leases are held. */
-  static final long HOLD_NS = TimeUnit.MINUTES.toNanos(5);
-
   /** When most clients are back, the others may be on their way; gRPC's first retries take this. */
   static final long RETURN_NS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A longer time in which no lease was due is not made up for by faster expiries. */
-  private static final long BURST_NS = TimeUnit.SECONDS.toNanos(1);
-
   private final String what;
+  private final int percent;
+  private final int minLoss;
+
+  private long healthy;
+  private long runningOut;
+  private int leasesRunningOut;
+
+  /** The number of leases that run out, by the value of {@link #healthy} when they began to. */
+  private final TreeMap<Long, Integer> baselines = new TreeMap<>();
+
   private boolean holding;
 
-  // While holding.
-  private long holdUntilNs;
-  private long nextExpiryNs;
+  /** When the loss was last above the limit. */
+  private long exceededNs;
 
-  /** When more than a few leases ran out last, or a late renewal came. */
+  /** That time, or the time of the last late renewal if it is later. */
   private long returningNs;
 
   /**
-   * Creates a hold that is released.
+   * Creates an empty group.
    *
    * @param what what is counted, in the plural; for the log
+   * @param percent share of the group that may be lost; 100 to never hold it
+   * @param minLoss a loss that is allowed whatever its share is
    */
-  ExpiryHold(String what) {
+  ExpiryHold(String what, int percent, int minLoss) {
     this.what = what;
+    this.percent = percent;
+    this.minLoss = minLoss;
   }
 
-  boolean isHolding() {
-    return holding;
+  /** Changes the size of the healthy part. */
+  void addHealthy(long count) {
+    healthy += count;
+  }
+
+  /** Sets the size of the whole group, including the part that runs out. */
+  void resize(long size) {
+    healthy = Math.max(0, size - runningOut);
   }
 
   /**
-   * Begins, continues or ends the hold.
+   * Counts a healthy lease as running out.
    *
-   * @param runningOut how many of the group run out
-   * @param all size of the group
-   * @param tooMany whether that number begins a hold
-   * @param few whether it may end one early
+   * @param weight its part of the group
+   * @return the baseline to pass to {@link #endRunningOut}
    */
-  void decide(long nowNs, long runningOut, long all, boolean tooMany, boolean few) {
-    returningNs = few ? returningNs : nowNs;
-    boolean holds =
-        holding && nowNs - holdUntilNs < 0
-            ? runningOut > 0 && nowNs - returningNs < RETURN_NS
-            : tooMany;
-    if (holds && !holding) {
-      holdUntilNs = nowNs + HOLD_NS;
-      nextExpiryNs = holdUntilNs;
-      LOG.warn(
-          "{} of {} {} are not renewed in time: none of them expires in the next 5 minutes",
-          runningOut,
-          all,
-          what);
-    } else if (!holds && holding) {
-      LOG.info("{} expire again: {} are left that are not renewed in time", what, runningOut);
-    }
-    holding = holds;
+  long beginRunningOut(int weight) {
+    long baseline = healthy;
+    baselines.merge(baseline, 1, Integer::sum);
+    healthy -= weight;
+    runningOut += weight;
+    leasesRunningOut++;
+    return baseline;
   }
 
-  /** Ends the hold without a decision, because this member does not lead any more. */
-  void reset() {
-    holding = false;
+  /** Removes a lease that runs out from the group. */
+  void endRunningOut(int weight, long baseline) {
+    baselines.computeIfPresent(baseline, (same, leases) -> leases == 1 ? null : leases - 1);
+    runningOut -= weight;
+    leasesRunningOut--;
+  }
+
+  int leasesRunningOut() {
+    return leasesRunningOut;
   }
 
   /** Takes note that a late renewal has saved a lease. */
@@ -91,19 +102,42 @@ final class ExpiryHold {
     returningNs = nowNs;
   }
 
-  /** Returns whether one more lease may expire now. */
-  boolean allowsExpiry(long nowNs) {
-    return !holding || nowNs - nextExpiryNs >= 0;
+  /** Returns the last decision. */
+  boolean isHolding() {
+    return holding;
   }
 
-  /**
-   * Charges an expiry to the rate: {@code perMinute} of the group may expire in a minute, at least
-   * 1.
-   */
-  void expired(long nowNs, long count, long perMinute) {
-    if (holding) {
-      long fromNs = nowNs - nextExpiryNs > BURST_NS ? nowNs : nextExpiryNs;
-      nextExpiryNs = fromNs + TimeUnit.MINUTES.toNanos(1) / perMinute * Math.min(count, perMinute);
+  /** Begins, continues or ends the hold, and returns whether the group is held. */
+  boolean decide(long nowNs) {
+    boolean exceeded = leasesRunningOut > 1 && loss() > limit();
+    if (exceeded) {
+      exceededNs = nowNs;
+      returningNs = nowNs;
     }
+    boolean returning =
+        leasesRunningOut > 0
+            && nowNs - returningNs < RETURN_NS
+            && nowNs - exceededNs < ExpiryGuard.MAX_HOLD_NS;
+    if (!holding && exceeded) {
+      holding = true;
+      LOG.warn(
+          "{} of {} {} are not renewed in time: their expiry is held for up to {} times their TTL",
+          runningOut,
+          healthy + runningOut,
+          what,
+          ExpiryGuard.HOLD_TTLS);
+    } else if (holding && !returning) {
+      holding = false;
+      LOG.info("{} expire again: {} are left that are not renewed in time", what, runningOut);
+    }
+    return holding;
+  }
+
+  private long loss() {
+    return Math.min(runningOut, baselines.lastKey() - healthy);
+  }
+
+  private long limit() {
+    return Math.max(minLoss, (healthy + runningOut) * percent / 100);
   }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param prefix not empty
  * @param eachDirectory whether each directory directly below the prefix has that share by itself
- * @param percent share of the keys whose leases may run out together, 1 to 99
+ * @param percent share of the keys that may be lost together, 1 to 99
  */
 public record GuardedPrefix(ByteString prefix, boolean eachDirectory, int percent) {
 
@@ -34,16 +34,18 @@ public record GuardedPrefix(ByteString prefix, boolean eachDirectory, int percen
   /**
    * Returns the prefix of the keys that are counted together with a key.
    *
-   * @param key begins with {@link #prefix}
-   * @return null if directories are guarded, and the key is in none
+   * @return null if the key has another prefix, or if directories are guarded and it is in none
    */
-  public @Nullable ByteString groupOf(byte[] key) {
+  public @Nullable ByteString groupOf(ByteString key) {
+    if (!key.startsWith(prefix)) {
+      return null;
+    }
     if (!eachDirectory) {
       return prefix;
     }
-    for (int i = prefix.size(); i < key.length; i++) {
-      if (key[i] == '/') {
-        return ByteString.copyFrom(key, 0, i + 1);
+    for (int i = prefix.size(); i < key.size(); i++) {
+      if (key.byteAt(i) == '/') {
+        return key.substring(0, i + 1);
       }
     }
     return null;

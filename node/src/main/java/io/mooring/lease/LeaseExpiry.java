@@ -109,9 +109,9 @@ public final class LeaseExpiry implements LeaseSink {
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
 
-  /** Gives prefixes their own shares in the expiry guard. To be called before the first tick. */
-  public void guardPrefixes(PrefixShares shares) {
-    lessor.guardPrefixes(shares);
+  /** Turns the {@link ExpiryGuard expiry guard} on. To be called before the first tick. */
+  public void enableGuard(GuardSettings settings) {
+    lessor.enableGuard(settings);
   }
 
   /** Starts the ticks. */
@@ -349,9 +349,6 @@ public final class LeaseExpiry implements LeaseSink {
         .linearizable(loop, requestedNs + timing.requestTimeoutNs())
         .onComplete(
             proof -> {
-              if (loop.nowNs() - requestedNs > timing.electionTimeoutNs()) {
-                lessor.renewalsStalled(); // by a disk that hung, or by the network
-              }
               if (proof.failed()) {
                 extendAndFail(batch, term, proof.cause());
                 proofEnded();

@@ -21,8 +21,6 @@ import java.util.concurrent.TimeUnit;
  *     writes just after the change, when a registry renews all of its leases anyway.
  * @param turnLeases maximum number of leases that one task of the event loop loads or checks;
  *     renewals wait for that task
- * @param expiryGuardPercent share of the leases that may run out together before {@link
- *     ExpiryGuard} holds them; 0 to hold none
  * @param maxWaiting maximum number of queued requests, and of queued lease changes
  */
 public record LeaseTiming(
@@ -35,11 +33,10 @@ public record LeaseTiming(
     int checkpointLeases,
     long checkpointTtlSeconds,
     int turnLeases,
-    int expiryGuardPercent,
     int maxWaiting) {
 
   /** Returns a server's settings. The request timeout is etcd's: 5 s and two election timeouts. */
-  public static LeaseTiming of(long electionTimeoutNs, int expiryGuardPercent) {
+  public static LeaseTiming of(long electionTimeoutNs) {
     return new LeaseTiming(
         TimeUnit.MILLISECONDS.toNanos(100),
         electionTimeoutNs,
@@ -50,7 +47,6 @@ public record LeaseTiming(
         1000,
         120,
         2000,
-        expiryGuardPercent,
         16_384);
   }
 }

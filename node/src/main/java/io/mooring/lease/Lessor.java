@@ -50,16 +50,13 @@ final class Lessor {
   private static final int CHECKPOINTED = 2;
 
   /** The lease has been renewed in this term. */
-  static final int RENEWED = 8;
+  static final int RENEWED = 4;
 
-  /** The lease is from an earlier term, in which it may have been renewed. */
-  private static final int INHERITED = 16;
-
-  /** A client renews the lease, as far as this member knows. */
-  static final int HAS_CLIENT = RENEWED | INHERITED;
+  /** {@link ExpiryGuard} saw the lease renewed regularly, and it does not run out. */
+  static final int REGULAR = 8;
 
   /** {@link ExpiryGuard} counts the lease among those that run out. */
-  static final int RUNNING_OUT = 32;
+  static final int RUNNING_OUT = 16;
 
   private final Loop loop;
   private final Consensus consensus;
@@ -93,7 +90,7 @@ final class Lessor {
   /** When this loop last looked at the clock. */
   private long seenNs;
 
-  /** When the last of the leases that have to wait is due again. */
+  /** Latest due time of a postponed lease. */
   private long lineNs;
 
   /** Log index up to which all grants and revocations are in the queue. */
@@ -112,12 +109,12 @@ final class Lessor {
     this.meter = meter;
     this.checkpointInterval = new CheckpointInterval(timing.checkpointNs());
     this.batchSize = new BatchSize(expiryNs, timing.batchLeases());
-    this.guard = new ExpiryGuard(queue, meter, timing.expiryGuardPercent());
+    this.guard = new ExpiryGuard(loop, queue, meter);
   }
 
-  /** See {@link LeaseExpiry#guardPrefixes}. */
-  void guardPrefixes(PrefixShares shares) {
-    guard.add(new PrefixGuard(loop, shares));
+  /** See {@link LeaseExpiry#enableGuard}. */
+  void enableGuard(GuardSettings settings) {
+    guard.enable(settings);
   }
 
   /** Returns the term in which this member keeps deadlines, or 0. */
@@ -157,7 +154,6 @@ final class Lessor {
     seenNs = loop.nowNs();
     lineNs = seenNs;
     batchSize.begin();
-    guard.disturbed(seenNs);
     load(timing.electionTimeoutNs());
   }
 
@@ -214,7 +210,6 @@ final class Lessor {
     remove(lease.id());
     int slot = queue.schedule(lease, loop.nowNs() + seconds(lease.effectiveSeconds()) + extraNs);
     queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
-    queue.set(slot, INHERITED, extraNs > 0);
     scheduleNextLook(slot, extraNs);
     return slot;
   }
@@ -222,7 +217,7 @@ final class Lessor {
   private void remove(long leaseId) {
     int slot = queue.find(leaseId);
     if (slot != DeadlineQueue.NOT_FOUND) {
-      guard.endsRunningOut(slot);
+      guard.removing(slot);
       queue.cancel(leaseId);
     }
   }
@@ -310,16 +305,17 @@ final class Lessor {
     if (queue.has(slot, REVOKING)) {
       return LeaseExpiry.EXPIRING;
     }
+    long nowNs = loop.nowNs();
     if (queue.deadlineNs(slot) - requestedNs <= 0) {
-      if (!guard.holds(slot, loop.nowNs())) {
+      if (!guard.holds(slot, nowNs)) {
         return LeaseExpiry.EXPIRING;
       }
-      guard.saved(slot, loop.nowNs());
+      guard.saved(slot, nowNs);
     }
-    guard.endsRunningOut(slot);
+    guard.renewing(slot, nowNs);
     queue.set(slot, RENEWED, true);
     long ttlSeconds = queue.ttlSeconds(slot);
-    long deadlineNs = loop.nowNs() + seconds(ttlSeconds);
+    long deadlineNs = nowNs + seconds(ttlSeconds);
     if (deadlineNs - queue.deadlineNs(slot) > 0) { // what promote() added may reach further
       queue.extend(slot, deadlineNs);
     }
@@ -334,7 +330,12 @@ final class Lessor {
     }
     long nowNs = loop.nowNs();
     long remainingNs = queue.deadlineNs(slot) - nowNs;
-    return remainingNs < 0 && guard.holds(slot, nowNs) ? 0 : remainingNs;
+    return remainingNs < 0 && isHeld(slot, nowNs) ? 0 : remainingNs;
+  }
+
+  /** Returns whether a lease that is past its deadline is kept by the guard. */
+  private boolean isHeld(int slot, long nowNs) {
+    return !queue.has(slot, REVOKING) && guard.holds(slot, nowNs);
   }
 
   /** Returns whether a lease that can still be renewed may have a replicated remaining TTL. */
@@ -356,13 +357,7 @@ final class Lessor {
     seenNs = nowNs;
     if (pauseNs > timing.electionTimeoutNs()) {
       queue.postpone(pauseNs);
-      guard.disturbed(nowNs);
     }
-  }
-
-  /** Takes note that no lease could be renewed for longer than an election timeout. */
-  void renewalsStalled() {
-    guard.disturbed(loop.nowNs());
   }
 
   // Leases that are due.
@@ -462,7 +457,7 @@ final class Lessor {
           && checkpoints.size() < timing.checkpointLeases();
     }
 
-    /** Takes up a lease for revocation, unless it has to wait. */
+    /** Collects a lease for revocation, unless it has to wait. */
     private boolean expire(int slot, long nowNs) {
       if (queue.deadlineNs(slot) - provenNs > 0) {
         awaitsProof = true;
@@ -471,8 +466,9 @@ final class Lessor {
       if (revocationsInFlight >= timing.proposalsInFlight()) {
         return false; // continues when a proposal completes
       }
-      if (!guard.mayExpire(slot, nowNs)) {
+      if (isHeld(slot, nowNs)) {
         queue.dueAt(slot, endOfLine(nowNs));
+        queue.dueBy(slot, guard.holdEndNs(slot));
         return true;
       }
       expired.add(queue.id(slot));

@@ -8,6 +8,7 @@ import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.background.SpaceAlarms;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.GuardSettings;
 import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
@@ -15,7 +16,7 @@ import io.mooring.lease.LeaseVerticle;
 import io.mooring.lease.LeaseVerticle.Task;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
-import io.mooring.read.PrefixShareReader;
+import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.SpaceQuota;
 import io.mooring.server.config.NodeConfig;
@@ -53,9 +54,7 @@ final class BackgroundTasks {
     RaftDriver raft = core.raft();
     long memberId = core.info().memberId();
     SpaceQuota quota = core.quota();
-    LeaseTiming timing =
-        LeaseTiming.of(
-            core.config().timing().electionTimeoutNs(), core.config().limits().leaseExpiryGuard());
+    LeaseTiming timing = LeaseTiming.of(core.config().timing().electionTimeoutNs());
     ClusterReporter reporter =
         new ClusterReporter(loop, raft, raft.links(), memberId, core.names(), failedCalls);
     PinExpiry pins = new PinExpiry(loop, core.storage().pins());
@@ -86,8 +85,10 @@ final class BackgroundTasks {
     LeaseExpiry leases =
         new LeaseExpiry(loop, raft, memberId, timing, core.apply().meter()::expiryNs);
     List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
-    if (!prefixes.isEmpty()) {
-      leases.guardPrefixes(new PrefixShareReader(loop, readers, raft::view, prefixes));
+    int guardPercent = core.config().limits().leaseExpiryGuard();
+    if (guardPercent > 0 || !prefixes.isEmpty()) {
+      leases.enableGuard(
+          GuardSettings.of(guardPercent, new LeaseKeysReader(loop, readers, raft::view, prefixes)));
     }
     return new LeaseVerticle.Tasks(
         leases, List.of(new Task(reporter::start, reporter::stop)), whileServing);

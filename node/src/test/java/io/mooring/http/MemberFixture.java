@@ -166,7 +166,7 @@ public final class MemberFixture implements AutoCloseable {
       Loop loop, AccessControl access, Proposer proposer, QuotaGuard quota) {
     LeaseExpiry noExpiry =
         new LeaseExpiry(
-            loop, consensus, INFO.memberId(), LeaseTiming.of(ELECTION_TIMEOUT_NS, 15), () -> 0);
+            loop, consensus, INFO.memberId(), LeaseTiming.of(ELECTION_TIMEOUT_NS), () -> 0);
     return new LeaseService(
         consensus,
         access,

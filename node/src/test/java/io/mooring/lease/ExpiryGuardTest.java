@@ -4,217 +4,356 @@ import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.machine.lease.Lease;
+import io.mooring.machine.Commands;
+import io.mooring.read.LeaseKeysReader;
 import io.vertx.core.Future;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.Random;
+import java.util.List;
+import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A registry of 10,000 instances that renew their leases every 20 s. */
+/**
+ * A registry of five services with 20 instances each, which renew their leases after a third of the
+ * TTL. The leases 1 to 20 belong to service 0, and so on. A rule is the share of all leases, such
+ * as {@code 15}, or a guarded prefix.
+ */
+@SuppressWarnings("NullAway.Init") // start() sets the field
 class ExpiryGuardTest {
 
-  private static final int LEASES = 10_000;
-  private static final long TTL_SECONDS = 60;
-  private static final long RENEWAL_SECONDS = 20;
+  private static final int INSTANCES = 20;
+  private static final int LEASES = 5 * INSTANCES;
+  private static final int MIN_LEASES = 10;
+  private static final int RETURN_SECONDS = (int) (ExpiryHold.RETURN_NS / SECOND);
+
+  private static final LongPredicate NONE = id -> false;
+  private static final LongPredicate ONE_SERVICE = id -> id <= INSTANCES;
+  private static final LongPredicate TWO_SERVICES = id -> id <= 2 * INSTANCES;
 
   @TempDir Path directory;
+  private LeaseWorld world;
+  private int ttlSeconds = 60;
+  private boolean readersFull;
+  private int lookUps;
 
-  private LeaseWorld registry(int percent) {
-    LeaseWorld world = new LeaseWorld(1, directory);
-    world.grantAll(LEASES, TTL_SECONDS);
-    world.member(LeaseTiming.of(SECOND, percent));
-    world.member(LeaseTiming.of(SECOND, percent));
+  /** Starts a leader, before any lease is renewed. */
+  private void start(String rule) {
+    world = new LeaseWorld(1, directory);
+    world.grantAll(LEASES, ttlSeconds);
+    for (long id = 1; id <= LEASES; id++) {
+      attach("/services/s" + (id - 1) / INSTANCES + "/instance-" + id, id);
+    }
+    List<GuardedPrefix> prefixes = Stream.ofNullable(GuardedPrefix.parse(rule)).toList();
+    for (int i = 0; i < 2; i++) {
+      LeaseWorld.Member member = world.member(LeaseTiming.of(SECOND));
+      LeaseKeys keys = new LeaseKeysReader(member.loop, this::offerRead, member::view, prefixes);
+      if (!rule.equals("off")) {
+        int percent = prefixes.isEmpty() ? Integer.parseInt(rule) : 0;
+        member.expiry.enableGuard(new GuardSettings(percent, MIN_LEASES, keys));
+      }
+    }
     world.lead(1);
     world.sim.advance(SECOND);
-    return world;
   }
 
-  private LeaseWorld settledRegistry(int percent) {
-    LeaseWorld world = registry(percent);
-    run(world, 1, 400);
-    assertThat(world.expired).isEmpty();
-    return world;
+  private void startAndRenew(String rule) {
+    start(rule);
+    run(NONE, 2 * ttlSeconds);
+    assertThat(lookUps).as("look-ups while all leases are renewed").isZero();
   }
 
-  /** Lets time pass, in which only the instances from {@code firstAlive} renew their leases. */
-  private static void run(LeaseWorld world, long firstAlive, int seconds) {
-    for (int i = 0; i < seconds; i++) {
-      long second = world.sim.nowNs() / SECOND;
-      long[] ids =
-          LongStream.rangeClosed(firstAlive, LEASES)
-              .filter(id -> id % RENEWAL_SECONDS == second % RENEWAL_SECONDS)
-              .toArray();
-      Future<long[]> renewed = leases(world).renew(world.client, ids);
-      world.sim.advance(SECOND);
-      assertThat(renewed.result()).containsOnly(TTL_SECONDS);
+  @AfterEach
+  void close() {
+    if (world != null) {
+      world.engine.close();
     }
   }
 
-  private static LeaseExpiry leases(LeaseWorld world) {
+  private void attach(String key, long leaseId) {
+    world.apply(Commands.put(key, new byte[1], leaseId), world.term);
+  }
+
+  private boolean offerRead(Runnable task) {
+    if (!readersFull) {
+      lookUps++;
+      world.raft.timer(world.random.nextInt(50) * LeaseWorld.MS, task);
+    }
+    return !readersFull;
+  }
+
+  /** Lets time pass, in which all instances but the silent ones renew their leases. */
+  private void run(LongPredicate silent, int seconds) {
+    int interval = ttlSeconds / 3;
+    for (int i = 0; i < seconds; i++) {
+      long second = world.sim.nowNs() / SECOND;
+      renew(
+          LongStream.rangeClosed(1, LEASES)
+              .filter(id -> !silent.test(id) && id % interval == second % interval));
+    }
+  }
+
+  /** Renews leases, which takes one second. */
+  private void renew(LongStream ids) {
+    Future<long[]> renewed = leases().renew(world.client, ids.toArray());
+    world.sim.advance(SECOND);
+    assertThat(LongStream.of(renewed.result())).allMatch(ttl -> ttl == ttlSeconds);
+  }
+
+  private LeaseExpiry leases() {
     return world.members.get((int) world.leader - 1).expiry;
   }
 
-  @Test
+  // What is held.
+
+  @ParameterizedTest
+  @ValueSource(strings = {"15", "/services/*=50", "/services/=15"})
   @Covers("P18")
-  void noInstanceIsLostWhenManyLoseTheirNetworkForAWhile() {
-    LeaseWorld world = settledRegistry(15);
-    run(world, 3_001, 200);
+  void noInstanceIsLostWhenManyLoseTheirNetworkForAWhile(String rule) {
+    startAndRenew(rule);
+    run(TWO_SERVICES, 200);
     assertThat(world.expired).isEmpty();
-    assertThat(leases(world).meter().held()).isEqualTo(3_000);
-    Future<Long> remaining = leases(world).remainingNs(world.client, 1);
-    world.sim.advance(SECOND);
+    assertThat(leases().meter().held()).isEqualTo(2 * INSTANCES);
+    Future<Long> remaining = leases().remainingNs(world.client, 1);
+    run(TWO_SERVICES, 1);
     assertThat(remaining.result()).isZero();
 
-    run(world, 1, 400);
+    run(NONE, 100);
     assertThat(world.expired).isEmpty();
-    assertThat(leases(world).meter().held()).isZero();
-    assertThat(leases(world).meter().saved()).isEqualTo(3_000);
+    assertThat(leases().meter().held()).isZero();
+    assertThat(leases().meter().saved()).isEqualTo(2 * INSTANCES);
   }
 
-  /** One dead instance kept the hold for five minutes, and with it all that died meanwhile. */
-  @Test
-  @Covers("P17")
-  void aDeadInstanceExpiresSoonAfterTheOthersAreBack() {
-    LeaseWorld world = settledRegistry(15);
-    run(world, 3_001, 100);
-    run(world, 2, (int) (RENEWAL_SECONDS + ExpiryHold.RETURN_NS / SECOND) + 3);
-    assertThat(world.expired).containsExactly(1L);
-    assertThat(leases(world).meter().saved()).isEqualTo(2_999);
-    assertThat(leases(world).meter().held()).isZero();
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"off", "25", "/services/s1/=50", "/services/=50", "/*=50", "/services/s0/*=50"})
+  @Covers("L10")
+  void aLossWithinTheShareExpiresOnTime(String rule) {
+    startAndRenew(rule);
+    run(ONE_SERVICE, ttlSeconds + 1);
+    assertThat(world.expired).hasSize(INSTANCES);
   }
 
   @Test
+  void fewLeasesExpireOnTimeWhateverTheirShareIs() {
+    startAndRenew("1");
+    run(id -> id <= MIN_LEASES, ttlSeconds + 1);
+    assertThat(world.expired).hasSize(MIN_LEASES);
+  }
+
+  @Test
   @Covers("P17")
-  void manyDeadInstancesExpireInTheEndAtALimitedRate() {
-    LeaseWorld world = settledRegistry(15);
-    run(world, 5_001, 300);
-    assertThat(world.expired).isEmpty();
-    int[] perMinute = new int[8];
-    for (int minute = 0; minute < perMinute.length; minute++) {
-      int before = world.expired.size();
-      run(world, 5_001, 60);
-      perMinute[minute] = world.expired.size() - before;
+  void aSingleInstanceIsNeverHeldHoweverManyKeysItHas() {
+    startAndRenew("/services/*=1");
+    for (int i = 0; i < 100; i++) {
+      attach("/services/s0/more" + i, 1);
     }
-    assertThat(world.expired).hasSize(5_000).allMatch(id -> id <= 5_000);
-    // The last ones are few enough to expire together.
-    assertThat(Arrays.stream(perMinute).max().getAsInt()).isLessThan(3_000);
-    assertThat(leases(world).meter().held()).isZero();
-    assertThat(world.view().leases().size()).isEqualTo(LEASES - 5_000);
-  }
-
-  /** The first instances die; the rest of their leases ends 40 s to 60 s later. */
-  @Test
-  void fewDeadInstancesExpireInTime() {
-    LeaseWorld world = settledRegistry(15);
-    run(world, 2, (int) TTL_SECONDS + 1);
-    assertThat(world.expired).containsExactly(1L);
-    run(world, 900, (int) TTL_SECONDS + 1);
-    assertThat(world.expired).hasSize(899);
+    run(id -> id == 1 || id == LEASES, ttlSeconds + 1);
+    assertThat(world.expired).containsExactlyInAnyOrder(1L, (long) LEASES);
   }
 
   @Test
-  void aChangeOfLeaderCostsNoInstanceItsLease() {
-    LeaseWorld world = settledRegistry(15);
+  @Covers("P17")
+  void instancesOfOtherServicesExpireOnTimeDuringAHold() {
+    startAndRenew("/services/*=50");
+    run(ONE_SERVICE, 100);
+    run(id -> id <= INSTANCES + 3, ttlSeconds + 1);
+    assertThat(world.expired).containsExactlyInAnyOrder(21L, 22L, 23L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"15", "/services/*=50"})
+  @Covers("P17")
+  void deadInstancesExpireSoonAfterTheOthersAreBack(String rule) {
+    startAndRenew(rule);
+    run(TWO_SERVICES, 100);
+    run(id -> id <= 3, ttlSeconds / 3 + RETURN_SECONDS + 2);
+    assertThat(world.expired).containsExactlyInAnyOrder(1L, 2L, 3L);
+    assertThat(leases().meter().held()).isZero();
+  }
+
+  // Only leases that this leader saw renewed regularly count.
+
+  @ParameterizedTest
+  @CsvSource({"15, 0", "15, 1", "15, 5", "/services/*=50, 0", "/services/*=50, 5"})
+  @Covers("L11")
+  void leasesThatWereRenewedOnlyAtFirstAreNotHeld(String rule, int renewals) {
+    start(rule);
+    for (int i = 0; i < renewals; i++) {
+      renew(LongStream.rangeClosed(1, LEASES));
+    }
+    run(id -> true, ttlSeconds + 2);
+    assertThat(world.expired).hasSize(LEASES);
+  }
+
+  @Test
+  @Covers("L11")
+  void leasesThatAreAlwaysRenewedAtTheLastMomentAreNotHeld() {
+    start("15");
+    for (int i = 0; i < 5; i++) {
+      renew(LongStream.rangeClosed(1, LEASES));
+      run(id -> true, ttlSeconds - 5);
+    }
+    run(id -> true, 5);
+    assertThat(world.expired).hasSize(LEASES);
+  }
+
+  @Test
+  @Covers("L11")
+  void aLeaseThatIsNotRenewedRegularlyExpiresOnTimeDuringAHold() {
+    startAndRenew("15");
+    run(TWO_SERVICES, 70);
+    world.apply(Commands.grant(1_000, ttlSeconds), world.term);
+    renew(LongStream.of(1_000));
+    run(TWO_SERVICES, ttlSeconds + 1);
+    assertThat(world.expired).containsExactly(1_000L);
+  }
+
+  @Test
+  @Covers("L11")
+  void leasesThatAreNeverRenewedDoNotDiluteTheShare() {
+    startAndRenew("15");
+    for (long id = 1_000; id < 2_000; id++) {
+      world.apply(Commands.grant(id, 3_600), world.term);
+    }
+    run(TWO_SERVICES, 100);
+    assertThat(world.expired).isEmpty();
+  }
+
+  // A steady workload begins no hold.
+
+  /**
+   * Ten jobs start in each second. Each renews its lease three times and abandons it. So 150 leases
+   * run out at any time, which is more than the share, and 850 do not.
+   */
+  private void runJobs(int fromSecond, int seconds, LongPredicate silent) {
+    for (int second = fromSecond; second < fromSecond + seconds; second++) {
+      for (long id : jobsOf(second).toArray()) {
+        world.apply(Commands.grant(id, ttlSeconds), world.term);
+        attach("/jobs/job-" + id, id);
+      }
+      long now = second;
+      LongStream jobs = LongStream.of(0, 20, 40).flatMap(age -> jobsOf(now - age));
+      LongStream instances =
+          LongStream.rangeClosed(1, LEASES).filter(id -> !silent.test(id) && id % 20 == now % 20);
+      renew(LongStream.concat(jobs, instances));
+    }
+  }
+
+  private static LongStream jobsOf(long second) {
+    long first = 1_000 + 10 * second;
+    return second < 0 ? LongStream.empty() : LongStream.range(first, first + 10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"5", "/jobs/=5"})
+  @Covers("L12")
+  void aSteadyWorkloadBeginsNoHold(String rule) {
+    start(rule);
+    runJobs(0, 101, NONE);
+    for (int second = 101; second < 200; second++) {
+      runJobs(second, 1, NONE);
+      assertThat(leases().meter().held()).isZero();
+      assertThat(world.expired).containsAll(jobsOf(second - 101).boxed().toList());
+    }
+  }
+
+  @Test
+  @Covers({"L11", "L12"})
+  void aSteadyWorkloadNeitherHidesAnOutageNorProlongsItsHold() {
+    start("5");
+    runJobs(0, 120, NONE);
+    runJobs(120, 200, id -> true);
+    assertThat(world.expired).noneMatch(id -> id <= LEASES);
+    runJobs(320, 200, id -> true);
+    assertThat(leases().meter().held()).isZero();
+    assertThat(world.expired).contains(1L).containsAll(jobsOf(519 - 101).boxed().toList());
+  }
+
+  // A hold is bounded.
+
+  @ParameterizedTest
+  @CsvSource({"15, 6, 30", "/services/*=50, 6, 30", "15, 60, 300", "15, 300, 300"})
+  @Covers("L11")
+  void aLeaseIsHeldForFiveTimesItsTtlAndAtMostFiveMinutes(String rule, int ttl, int holdSeconds) {
+    ttlSeconds = ttl;
+    startAndRenew(rule);
+    renew(LongStream.rangeClosed(1, LEASES));
+    run(TWO_SERVICES, ttl + holdSeconds - 2);
+    assertThat(world.expired).isEmpty();
+    run(TWO_SERVICES, 2);
+    assertThat(world.expired).hasSize(2 * INSTANCES);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"15", "/services/*=50"})
+  @Covers("L11")
+  void aChangeOfLeaderDoesNotBeginTheHoldAgain(String rule) {
+    startAndRenew(rule);
+    run(TWO_SERVICES, 100);
     world.lead(2);
     world.sim.advance(SECOND);
-    run(world, 1_201, 200); // 12% find the new leader late
+    run(TWO_SERVICES, ttlSeconds + 1);
+    assertThat(world.expired).hasSize(2 * INSTANCES);
+    assertThat(world.members).allMatch(member -> member.expiry.meter().held() == 0);
+  }
+
+  @Test
+  void aMemberThatLeadsAgainGuardsWhatItSeesRenewed() {
+    startAndRenew("15");
+    run(TWO_SERVICES, 100);
+    world.lead(1);
+    world.sim.advance(SECOND);
+    run(NONE, ttlSeconds);
+    run(TWO_SERVICES, 100);
     assertThat(world.expired).isEmpty();
-    assertThat(leases(world).meter().held()).isEqualTo(1_200);
-    run(world, 1, 400);
+    assertThat(leases().meter().held()).isEqualTo(2 * INSTANCES);
+  }
+
+  // Locks and elections are never held.
+
+  @ParameterizedTest
+  @ValueSource(strings = {"15", "/services/*=50"})
+  @Covers("L11")
+  void aLeaseWithALockExpiresOnTimeDuringAHold(String rule) {
+    startAndRenew(rule);
+    attach("/jobs/nightly/11", 0x11);
+    attach("/jobs/nightly/12", 0x13); // not the name that a lock of this lease would have
+    run(TWO_SERVICES, ttlSeconds + 1);
+    assertThat(world.expired).containsExactly(0x11L);
+  }
+
+  @Test
+  @Covers("L11")
+  void aHeldLeaseExpiresWhenItTakesALock() {
+    startAndRenew("15");
+    run(TWO_SERVICES, 100);
+    attach("/jobs/nightly/1a", 0x1a);
+    run(TWO_SERVICES, 2);
+    assertThat(world.expired).containsExactly(0x1aL);
+  }
+
+  @Test
+  @Covers("L11")
+  void aLeaseWhoseKeysCannotBeReadExpiresOnTime() {
+    startAndRenew("15");
+    readersFull = true;
+    run(TWO_SERVICES, ttlSeconds + 1);
+    assertThat(world.expired).hasSize(2 * INSTANCES);
+  }
+
+  @Test
+  void aLookUpThatFailsIsRepeated() {
+    startAndRenew("/services/*=50");
+    readersFull = true;
+    run(ONE_SERVICE, 35);
+    readersFull = false;
+    run(ONE_SERVICE, 100);
     assertThat(world.expired).isEmpty();
-  }
-
-  @Test
-  void aSingleInstanceThatDiesWithTheLeaderExpiresInTime() {
-    LeaseWorld world = settledRegistry(15);
-    world.lead(2);
-    run(world, 2, (int) TTL_SECONDS + 3);
-    assertThat(world.expired).containsExactly(1L);
-  }
-
-  @Test
-  void withoutTheGuardAllExpireInTime() {
-    LeaseWorld world = settledRegistry(0);
-    run(world, 5_001, (int) TTL_SECONDS + 3);
-    assertThat(world.expired).hasSize(5_000);
-  }
-
-  /** The guard counts in single steps; a scan of all leases must find the same. */
-  @Test
-  void countsLikeAScan() {
-    for (long seed = 1; seed <= 50; seed++) {
-      Random random = new Random(seed);
-      DeadlineQueue queue = new DeadlineQueue();
-      ExpiryGuard guard = new ExpiryGuard(queue, new LeaseMeter(), 15);
-      long nowNs = random.nextInt();
-      long disturbedNs = nowNs;
-      guard.disturbed(nowNs);
-      for (int step = 0; step < 2_000; step++) {
-        nowNs += random.nextInt(1_000) * LeaseWorld.MS;
-        look(queue, guard, nowNs);
-        long id = 1 + random.nextInt(40);
-        int slot = queue.find(id);
-        if (slot == DeadlineQueue.NOT_FOUND) {
-          long ttlSeconds = 1 + random.nextInt(60);
-          slot = queue.schedule(new Lease(id, ttlSeconds, 0, 1), nowNs + ttlSeconds * SECOND);
-          queue.set(slot, Lessor.HAS_CLIENT & ~Lessor.RENEWED, random.nextBoolean());
-        } else if (random.nextInt(8) == 0) {
-          guard.endsRunningOut(slot);
-          queue.cancel(id);
-          continue;
-        } else {
-          guard.endsRunningOut(slot);
-          queue.set(slot, Lessor.RENEWED, true);
-          queue.extend(slot, nowNs + queue.ttlSeconds(slot) * SECOND);
-        }
-        queue.dueBy(slot, guard.lookNs(slot));
-        if (random.nextInt(50) == 0) {
-          long pauseNs = random.nextInt(30) * SECOND;
-          nowNs += pauseNs;
-          queue.postpone(pauseNs);
-          guard.disturbed(nowNs);
-          disturbedNs = nowNs;
-        }
-        compare(queue, guard, nowNs, disturbedNs);
-      }
-    }
-  }
-
-  private static void look(DeadlineQueue queue, ExpiryGuard guard, long nowNs) {
-    queue.poll(
-        nowNs,
-        Integer.MAX_VALUE,
-        (slot, now) -> {
-          if (guard.beginsToRunOut(slot, now) || queue.deadlineNs(slot) - now > 0) {
-            queue.dueAt(slot, guard.lookNs(slot));
-          } else {
-            guard.endsRunningOut(slot);
-            queue.cancel(queue.id(slot));
-          }
-          return true;
-        });
-  }
-
-  private static void compare(
-      DeadlineQueue queue, ExpiryGuard guard, long nowNs, long disturbedNs) {
-    int runningOut = 0;
-    int missing = 0;
-    for (long id = 1; id <= 40; id++) {
-      int slot = queue.find(id);
-      if (slot != DeadlineQueue.NOT_FOUND && queue.has(slot, Lessor.HAS_CLIENT)) {
-        long ttlNs = queue.ttlSeconds(slot) * SECOND;
-        long deadlineNs = queue.deadlineNs(slot);
-        if (deadlineNs - nowNs <= ttlNs / 4) {
-          runningOut++;
-          boolean renewed = queue.has(slot, Lessor.RENEWED) && deadlineNs - ttlNs > disturbedNs;
-          missing += renewed ? 0 : 1;
-        }
-      }
-    }
-    assertThat(guard.runningOut()).isEqualTo(runningOut);
-    assertThat(guard.missing()).isEqualTo(missing);
   }
 }

@@ -131,7 +131,7 @@ class LeaseExpirySimTest {
       world = new LeaseWorld(seed, directory.resolve("seed-" + seed));
       random = new Random(seed * 17);
       LeaseTiming timing =
-          ConfigBuilder.from(LeaseTiming.of(SECOND, 15))
+          ConfigBuilder.from(LeaseTiming.of(SECOND))
               .with(LeaseTiming::batchLeases, 1 + random.nextInt(5))
               .with(LeaseTiming::proposalsInFlight, 1 + random.nextInt(3))
               .with(LeaseTiming::checkpointNs, (2 + random.nextInt(20)) * SECOND)
@@ -439,11 +439,11 @@ class LeaseExpirySimTest {
   void leasesGrantedDuringALoadExpire() {
     LeaseWorld world = new LeaseWorld(1, directory, MS);
     LeaseTiming slow =
-        ConfigBuilder.from(LeaseTiming.of(SECOND, 15))
+        ConfigBuilder.from(LeaseTiming.of(SECOND))
             .with(LeaseTiming::turnLeases, 1)
             .with(LeaseTiming::maxWaiting, 1)
             .build();
-    world.member(LeaseTiming.of(SECOND, 15));
+    world.member(LeaseTiming.of(SECOND));
     LeaseWorld.Member next = world.member(slow);
     world.lead(1);
     for (long id = 1; id <= 1_000; id++) {
@@ -464,7 +464,7 @@ class LeaseExpirySimTest {
   @Test
   @Covers("O8")
   void manyExpiriesRunInLimitedBatches() {
-    LeaseTiming timing = LeaseTiming.of(SECOND, 15);
+    LeaseTiming timing = LeaseTiming.of(SECOND);
     LeaseWorld world = led(directory, timing);
     world.sim.advance(SECOND);
     LeaseWorld.Member member = world.members.get(0);

@@ -21,7 +21,7 @@ class LeaseStormTest {
   @Covers("O8")
   void allLeasesExpireSoonInSmallProposals(@TempDir Path directory) {
     LeaseWorld world = new LeaseWorld(1, directory);
-    LeaseTiming timing = LeaseTiming.of(LeaseWorld.SECOND, 15);
+    LeaseTiming timing = LeaseTiming.of(LeaseWorld.SECOND);
     LeaseWorld.Member member = world.member(timing);
     world.lead(1);
     world.sim.advance(LeaseWorld.SECOND);
@@ -49,7 +49,7 @@ class LeaseStormTest {
     LeaseWorld world = new LeaseWorld(1, directory);
     world.revocationNs = revocationNs;
     world.grantAll(20_000, TTL_SECONDS);
-    LeaseTiming timing = LeaseTiming.of(LeaseWorld.SECOND, 0);
+    LeaseTiming timing = LeaseTiming.of(LeaseWorld.SECOND);
     world.member(timing);
     world.lead(1);
     world.sim.advance((TTL_SECONDS + 3) * LeaseWorld.SECOND);

@@ -36,7 +36,7 @@ class LeaseTurnTest {
   @ParameterizedTest
   @ValueSource(longs = {60, 600}) // the longer ones have checkpoints
   void noTaskLooksAtManyLeases(long ttlSeconds) {
-    LeaseTiming timing = LeaseTiming.of(SECOND, 15);
+    LeaseTiming timing = LeaseTiming.of(SECOND);
     LeaseWorld world = new LeaseWorld(1, directory);
     world.grantAll(LEASES, ttlSeconds);
     world.extraProposalNs = 300 * MS;
@@ -55,7 +55,7 @@ class LeaseTurnTest {
   /** Every client of a registry loses the leader, so the guard has to hold a million leases. */
   @Test
   void noTaskLooksAtManyLeasesWhenAllOfThemRunOut() {
-    LeaseTiming timing = LeaseTiming.of(SECOND, 15);
+    LeaseTiming timing = LeaseTiming.of(SECOND);
     LeaseWorld world = new LeaseWorld(1, directory);
     world.grantAll(LEASES, 60);
     LeaseWorld.Member member = world.member(timing);

@@ -34,11 +34,7 @@ class LeaseVerticleTest {
         loop ->
             new LeaseVerticle.Tasks(
                 new LeaseExpiry(
-                    loop,
-                    consensus,
-                    MEMBER,
-                    LeaseTiming.of(TimeUnit.SECONDS.toNanos(1), 15),
-                    () -> 0),
+                    loop, consensus, MEMBER, LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)), () -> 0),
                 List.of(task("report")),
                 List.of(task("compaction"), task("alarms"))));
   }
@@ -107,7 +103,7 @@ class LeaseVerticleTest {
                         loop,
                         consensus,
                         MEMBER,
-                        LeaseTiming.of(TimeUnit.SECONDS.toNanos(1), 15),
+                        LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)),
                         () -> 0),
                     List.of(),
                     List.of()));

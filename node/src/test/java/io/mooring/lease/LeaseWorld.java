@@ -143,7 +143,7 @@ public final class LeaseWorld {
 
   /** Settings with small groups of leases, so that tests need only a few leases. */
   public static LeaseTiming timing() {
-    return ConfigBuilder.from(LeaseTiming.of(SECOND, 15))
+    return ConfigBuilder.from(LeaseTiming.of(SECOND))
         .with(LeaseTiming::batchLeases, 50)
         .with(LeaseTiming::checkpointLeases, 100)
         .with(LeaseTiming::checkpointTtlSeconds, 3)

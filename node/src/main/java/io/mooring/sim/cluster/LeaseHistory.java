@@ -102,7 +102,6 @@ final class LeaseHistory {
     final long id;
     private final List<Renewal> renewals = new ArrayList<>();
     private long guaranteedNs;
-    private long answeredNs;
     private int attached;
     private boolean revoked;
 
@@ -113,11 +112,6 @@ final class LeaseHistory {
     /** Returns when the lease ended, or null if it exists. */
     @Nullable Long goneNs() {
       return world.truth.leaseGoneNs(id);
-    }
-
-    /** Returns when the last grant or renewal with a positive TTL was answered. */
-    long answeredNs() {
-      return answeredNs;
     }
 
     void attach(String key) {
@@ -164,11 +158,17 @@ final class LeaseHistory {
           answer -> done.run());
     }
 
+    /** Revokes the lease again and again until it has ended. */
+    void release() {
+      if (goneNs() == null) {
+        revoke(() -> world.courier.loop.timer(100 * Settings.MS, this::release));
+      }
+    }
+
     private void answered(long askedNs, long ttlSeconds) {
       Renewal renewal = new Renewal(askedNs, ttlSeconds);
       renewals.add(renewal);
       guaranteedNs = Math.max(guaranteedNs, guaranteedNs(renewal));
-      answeredNs = world.nowNs();
       checkReplicatedTtl();
     }
 

@@ -45,19 +45,13 @@ final class LongLeaseHolder {
   /** Revokes the leases, since a run would have to wait long for their expiry. */
   void stop() {
     stopped = true;
-    leases.forEach(this::revoke);
+    leases.forEach(Granted::release);
   }
 
   private void keep(Granted lease) {
     leases.add(lease);
     if (stopped) {
-      revoke(lease);
-    }
-  }
-
-  private void revoke(Granted lease) {
-    if (lease.goneNs() == null) {
-      lease.revoke(() -> world.courier.loop.timer(100 * Settings.MS, () -> revoke(lease)));
+      lease.release();
     }
   }
 

@@ -133,6 +133,7 @@ final class Run {
     world.leases.start();
     world.leaseHolder.start();
     world.longLeaseHolder.start();
+    world.registry.start();
     world.permissions.start();
     world.operator.start();
     world.trouble.start();
@@ -159,12 +160,17 @@ final class Run {
     world.followers.forEach(WatchingClient::stay);
     world.run(5 * Settings.SECOND);
     world.longLeaseHolder.stop();
+    world.registry.stop();
     world.clients.forEach(Client::stop);
     world.await(
         "every call ends", CONVERGE_NS, () -> world.clients.stream().noneMatch(Client::isOpen));
     world.await("members come and go", CONVERGE_NS, world.operator::settled);
     world.await("leases end", CONVERGE_NS, world.leases::allGone);
     world.await("members agree", CONVERGE_NS, this::agreed);
+    if (world.settings.guard() != Settings.Guard.OFF) {
+      new OutageCheck(world).run();
+      world.await("members agree", CONVERGE_NS, this::agreed);
+    }
     CommittedLog log = new CommittedLog(world.truth.changes());
     world.await("followers hear all", CONVERGE_NS, () -> heardAll(log));
     for (Member member : world.members()) {

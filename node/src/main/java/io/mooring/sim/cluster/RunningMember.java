@@ -15,7 +15,10 @@ import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
 import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.GuardSettings;
+import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogWriter;
@@ -39,6 +42,7 @@ import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.read.HeaderWriter;
+import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReplyBudget;
@@ -252,10 +256,11 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     QuotaGuard quota = new QuotaGuard(SpaceQuota.NONE, log.meter()::lacksSpace, raft, member.id);
     kv = new KvService(access, proposer, quota, reader, limits, stats);
     LeaseTiming timing =
-        ConfigBuilder.from(LeaseTiming.of(Settings.SECOND, 15))
+        ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
             .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
             .build();
     leases = new LeaseExpiry(backgroundLoop, raft, member.id, timing, apply.meter()::expiryNs);
+    enableGuard();
     LeaderRouter router = new LeaderRouter(raft, new OtherLeader(), member.id, Settings.SECOND);
     lease =
         new LeaseService(
@@ -268,6 +273,17 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
             new LeaseService.Grants(2, new Random(member.random.nextLong())));
     corruption = new CorruptionCheck(backgroundLoop, raft, member.id);
     pinExpiry = new PinExpiry(backgroundLoop, pins);
+  }
+
+  /** Sets the expiry guard so that the few leases of {@link Registry} begin a hold. */
+  private void enableGuard() {
+    Settings.Guard guard = world.settings.guard();
+    if (guard != Settings.Guard.OFF) {
+      boolean ofAll = guard == Settings.Guard.ALL_LEASES;
+      List<GuardedPrefix> prefixes = ofAll ? List.of() : List.of(Registry.SERVICES);
+      LeaseKeys keys = new LeaseKeysReader(backgroundLoop, this::offerRead, raft::view, prefixes);
+      leases.enableGuard(new GuardSettings(ofAll ? 15 : 0, 2, keys));
+    }
   }
 
   /** Returns limits so small that runs reach every one of them. */

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param encodes whether messages between members are encoded and decoded
  * @param membership whether members are added, promoted and removed
  * @param compactions whether clients compact the store
+ * @param guard what the expiry guard of all members counts
  */
 record Settings(
     int voters,
@@ -59,7 +60,15 @@ record Settings(
     @Nullable EngineKind engine,
     boolean encodes,
     boolean membership,
-    boolean compactions) {
+    boolean compactions,
+    Guard guard) {
+
+  /** The ways to set the expiry guard. */
+  enum Guard {
+    OFF,
+    ALL_LEASES,
+    PREFIXES
+  }
 
   static final long MS = 1_000_000;
   static final long SECOND = 1_000 * MS;
@@ -105,7 +114,8 @@ record Settings(
         EngineKind.MEMORY,
         true,
         false,
-        false);
+        false,
+        Guard.OFF);
   }
 
   /**
@@ -117,6 +127,7 @@ record Settings(
     EngineKind chosen = ENGINES.get(random.nextInt(ENGINES.size()));
     boolean noisy = random.nextInt(3) > 0;
     long[] drifts = {0, 1_000, 50_000};
+    Guard[] guards = {Guard.OFF, Guard.OFF, Guard.OFF, Guard.ALL_LEASES, Guard.PREFIXES};
     return new Settings(
         random.nextInt(4) == 0 ? 5 : 3,
         4_096 << random.nextInt(6),
@@ -141,6 +152,7 @@ record Settings(
         engine == null ? chosen : engine,
         random.nextBoolean(),
         random.nextInt(3) == 0,
-        random.nextInt(3) > 0);
+        random.nextInt(3) > 0,
+        guards[random.nextInt(guards.length)]);
   }
 }

@@ -46,6 +46,7 @@ final class World implements AutoCloseable {
   final LeaseHistory leases = new LeaseHistory(this);
   final LeaseHolder leaseHolder;
   final LongLeaseHolder longLeaseHolder;
+  final Registry registry;
   final PermissionClient permissions;
   final Operator operator;
   final FaultInjector trouble;
@@ -103,6 +104,7 @@ final class World implements AutoCloseable {
     trouble = new FaultInjector(this);
     permissions = new PermissionClient(this);
     longLeaseHolder = new LongLeaseHolder(this);
+    registry = new Registry(this);
   }
 
   static String peerUrl(long id) {

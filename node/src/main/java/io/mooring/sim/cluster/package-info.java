@@ -25,10 +25,12 @@
  *   WatchingClient   watches a prefix and records the events
  *   LeaseHolder      grants, renews and revokes short leases
  *   LongLeaseHolder  renews long leases while leadership is transferred
+ *   Registry         registers instances that lose their network together, for the expiry guard
  *   Operator         compacts, transfers leadership, and changes the membership
  *
  *   ReferenceStore   applies each committed entry and compares all members with the result
  *   LeaseHistory     records the lease calls, and checks that no lease ends early
+ *   OutageCheck      checks that no lease ends late, and the limits of the expiry guard
  *   RaftInvariants   checks the rules of Raft on each message, step and restart
  * </pre>
  */

@@ -11,6 +11,8 @@ import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.v3lockpb.LockRequest;
+import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.it.MetricsPage;
 import io.mooring.it.RawClient;
 import java.nio.file.Path;
@@ -40,7 +42,7 @@ class ExpiryGuardIT {
       int leaderPort = cluster.clientPorts().get(leader);
       try (RawClient client = new RawClient(cluster.clientPorts().get((leader + 1) % 3))) {
         LongStream.rangeClosed(1, LEASES).parallel().forEach(id -> grant(client, id));
-        renew(client, 1);
+        renewRegularly(() -> renew(client, 1));
         cluster.process(leader).awaitOutput("leases are not renewed in time");
         Awaitility.await()
             .during(Duration.ofSeconds(TTL_SECONDS / 2))
@@ -63,8 +65,8 @@ class ExpiryGuardIT {
 
   /** Ten instances are far too few for the share of all leases. */
   @Test
-  @Covers({"P17", "P18"})
-  void aSmallServiceIsHeldWhileADeadInstanceOfAnotherOneExpires() {
+  @Covers({"P17", "P18", "L11"})
+  void aSmallServiceIsHeldWhileALockAndAnInstanceOfAnotherOneExpire() {
     List<Program> programs = Program.mixed("--lease-expiry-guard-prefixes=/services/*=50");
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
@@ -72,8 +74,13 @@ class ExpiryGuardIT {
       try (RawClient client = new RawClient(cluster.clientPorts().get((leader + 1) % 3))) {
         LongStream.rangeClosed(1, 10).forEach(id -> register(client, "/services/pay/", id));
         register(client, "/services/search/", 11);
-        cluster.process(leader).awaitOutput(" of 10 keys under /services/pay/ are not renewed");
-        Awaitility.await().until(() -> !leases(client).contains(11L));
+        register(client, "/services/pay/", 12);
+        LockRequest lock =
+            LockRequest.newBuilder().setName(ByteString.copyFromUtf8("job")).setLease(12).build();
+        client.call("v3lockpb.Lock/Lock", lock, LockResponse.getDefaultInstance()).value();
+        renewRegularly(() -> LongStream.rangeClosed(1, 12).forEach(client::keepAlive));
+        cluster.process(leader).awaitOutput(" of 11 keys under /services/pay/ are not renewed");
+        Awaitility.await().until(() -> leases(client).stream().allMatch(id -> id <= 10));
         assertThat(leases(client)).hasSize(10);
         Awaitility.await()
             .until(() -> MetricsPage.of(leaderPort).value("mooring_leases_held") == 10);
@@ -83,10 +90,23 @@ class ExpiryGuardIT {
     }
   }
 
+  /** Renews for more than half a TTL, after which the guard counts a lease. */
+  private static void renewRegularly(Runnable renewAll) {
+    renewAll.run();
+    Awaitility.await()
+        .pollInterval(Duration.ofSeconds(1))
+        .during(Duration.ofSeconds(TTL_SECONDS / 2))
+        .untilAsserted(renewAll::run);
+    renewAll.run();
+  }
+
   private static void register(RawClient client, String service, long id) {
     grant(client, id);
     PutRequest put =
-        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(service + id)).setLease(id).build();
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(service + "instance-" + id))
+            .setLease(id)
+            .build();
     client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).value();
     assertThat(client.keepAlive(id).getTTL()).isEqualTo(TTL_SECONDS);
   }

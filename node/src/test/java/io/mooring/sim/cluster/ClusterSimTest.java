@@ -43,6 +43,7 @@ class ClusterSimTest {
           "pause of a follower",
           "one loop paused of a follower",
           "permission checked",
+          "leases held",
           "flipped bit found",
           "installed",
           "compaction",

@@ -352,11 +352,36 @@ enum Mutant {
       if (slot == DeadlineQueue.NOT_FOUND) {
         return 1;
       """),
+  LOCK_HELD(
+      "the expiry guard holds the lease of a lock",
+      "L11",
+      "lease.ExpiryGuard",
+      "lease.hasLock = keys.hasLock();",
+      ""),
+  HOLD_WITHOUT_BOUND(
+      "the expiry guard holds a short lease as long as a long one",
+      "L11",
+      "lease.ExpiryGuard",
+      "HOLD_TTLS * Math.min(ttlNs(slot), MAX_HOLD_NS / HOLD_TTLS)",
+      "MAX_HOLD_NS"),
+  INHERITED_LEASE_HELD(
+      "a new leader takes all leases for regularly renewed ones",
+      "L11",
+      "lease.Lessor",
+      "queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);",
+      """
+      queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
+      if (extraNs > 0) {
+        guard.renewing(slot, loop.nowNs() - seconds(lease.ttlSeconds()));
+        queue.set(slot, RENEWED, true);
+        guard.renewing(slot, loop.nowNs());
+      }
+      """),
   WALL_CLOCK_LEASE(
       "a renewal takes its deadline from the wall clock",
       "P18|leases end",
       "lease.Lessor",
-      "long deadlineNs = loop.nowNs() + seconds(ttlSeconds);",
+      "long deadlineNs = nowNs + seconds(ttlSeconds);",
       "long deadlineNs = System.currentTimeMillis() * 1_000_000 + seconds(ttlSeconds);");
 
   /** What the bug does, for readers. */

@@ -4,11 +4,9 @@ import com.google.protobuf.ByteString;
 import io.vertx.core.Future;
 import java.util.List;
 
-/**
- * Finds out which part of the keys under the {@link GuardedPrefix guarded prefixes} a lease has.
- */
+/** Reads what the expiry guard needs to know about the keys of leases. */
 @FunctionalInterface
-public interface PrefixShares {
+public interface LeaseKeys {
 
   /**
    * Keys that are counted together.
@@ -26,11 +24,19 @@ public interface PrefixShares {
   record Share(Group group, int keys, long groupKeys) {}
 
   /**
+   * The keys of one lease.
+   *
+   * @param hasLock whether one of them owns, or waits for, a lock or an election
+   * @param shares its keys under the {@link GuardedPrefix guarded prefixes}
+   */
+  record Summary(boolean hasLock, List<Share> shares) {}
+
+  /**
    * Looks up leases in the current state. Never blocks.
    *
    * @param leaseIds frozen from now on
-   * @return completes on the loop of the lease clock, with the shares of each lease in the order of
-   *     the ids; a failure may be temporary
+   * @return completes on the loop of the lease clock, in the order of the ids; a failure may be
+   *     temporary
    */
-  Future<List<List<Share>>> of(long[] leaseIds);
+  Future<List<Summary>> of(long[] leaseIds);
 }

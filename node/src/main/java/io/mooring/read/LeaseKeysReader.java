@@ -6,7 +6,7 @@ import io.mooring.api.storage.TableCursor;
 import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardedPrefix;
-import io.mooring.lease.PrefixShares;
+import io.mooring.lease.LeaseKeys;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseRows;
 import io.vertx.core.Future;
@@ -17,10 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/**
- * Counts the keys of leases under the guarded prefixes on a reader thread, for the expiry guard.
- */
-public final class PrefixShareReader implements PrefixShares {
+/** Reads the keys of leases on a reader thread, for the expiry guard. */
+public final class LeaseKeysReader implements LeaseKeys {
 
   private final Loop loop;
   private final ReaderPool readers;
@@ -28,7 +26,7 @@ public final class PrefixShareReader implements PrefixShares {
   private final List<GuardedPrefix> prefixes;
 
   /** Creates the reader of the lease clock's loop, where its futures complete. */
-  public PrefixShareReader(
+  public LeaseKeysReader(
       Loop loop, ReaderPool readers, Supplier<View> view, List<GuardedPrefix> prefixes) {
     this.loop = loop;
     this.readers = readers;
@@ -37,40 +35,51 @@ public final class PrefixShareReader implements PrefixShares {
   }
 
   @Override
-  public Future<List<List<Share>>> of(long[] leaseIds) {
+  public Future<List<Summary>> of(long[] leaseIds) {
     return readers.submit(loop, () -> read(leaseIds), EtcdError.TOO_MANY_REQUESTS);
   }
 
-  private List<List<Share>> read(long[] leaseIds) {
-    List<List<Share>> found = new ArrayList<>(leaseIds.length);
+  private List<Summary> read(long[] leaseIds) {
+    List<Summary> found = new ArrayList<>(leaseIds.length);
     Map<Group, Long> groupKeys = new HashMap<>();
     try (Snapshot snapshot = view.get().engine().snapshot()) {
       for (long leaseId : leaseIds) {
-        List<Share> shares = new ArrayList<>();
-        for (Map.Entry<Group, Integer> keys : keysByGroup(snapshot, leaseId).entrySet()) {
-          long all = groupKeys.computeIfAbsent(keys.getKey(), group -> count(snapshot, group));
-          shares.add(new Share(keys.getKey(), keys.getValue(), all));
-        }
-        found.add(List.copyOf(shares));
+        found.add(summarize(snapshot, leaseId, groupKeys));
       }
     }
     return found;
   }
 
-  private Map<Group, Integer> keysByGroup(Snapshot snapshot, long leaseId) {
-    Map<Group, Integer> keys = new LinkedHashMap<>();
-    for (GuardedPrefix rule : prefixes) {
-      byte[] from = rule.prefix().toByteArray();
-      try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, from, end(from))) {
-        while (rows.next()) {
-          ByteString prefix = rule.groupOf(LeaseRows.attachedKey(rows.key()));
+  private Summary summarize(Snapshot snapshot, long leaseId, Map<Group, Long> groupKeys) {
+    ByteString lockSuffix = lockSuffix(leaseId);
+    boolean hasLock = false;
+    Map<Group, Integer> ownKeys = new LinkedHashMap<>();
+    try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, LeaseRows.nothing(), null)) {
+      while (rows.next()) {
+        ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
+        hasLock |= key.endsWith(lockSuffix);
+        for (GuardedPrefix rule : prefixes) {
+          ByteString prefix = rule.groupOf(key);
           if (prefix != null) {
-            keys.merge(new Group(rule, prefix), 1, Integer::sum);
+            ownKeys.merge(new Group(rule, prefix), 1, Integer::sum);
           }
         }
       }
     }
-    return keys;
+    List<Share> shares = new ArrayList<>(ownKeys.size());
+    ownKeys.forEach(
+        (group, keys) ->
+            shares.add(
+                new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
+    return new Summary(hasLock, List.copyOf(shares));
+  }
+
+  /**
+   * The Lock and Election services name a key {@code <name>/<lease id in hex>}, and so does the
+   * concurrency package of etcd's Go client, which makes such keys with plain transactions.
+   */
+  private static ByteString lockSuffix(long leaseId) {
+    return ByteString.copyFromUtf8("/" + Long.toString(leaseId, 16));
   }
 
   private static long count(Snapshot snapshot, Group group) {

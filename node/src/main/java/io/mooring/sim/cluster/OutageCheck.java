@@ -1,0 +1,142 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+import static io.mooring.sim.cluster.Registry.INSTANCES;
+import static io.mooring.sim.cluster.Registry.RENEWAL_NS;
+import static io.mooring.sim.cluster.Registry.SERVICE;
+import static io.mooring.sim.cluster.Registry.TTL_NS;
+import static io.mooring.sim.cluster.Registry.TTL_SECONDS;
+
+import io.mooring.sim.cluster.LeaseHistory.Granted;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Lets all instances of a service stop, and checks that each lease ends on time (L10), or within
+ * the limits of the expiry guard (L11). While faults occur no member can keep such a limit, so this
+ * runs after them.
+ *
+ * <p>One instance has a lock, and one renews only once. During the hold, leadership is transferred
+ * in some runs, and in others a few instances come back for a single renewal.
+ */
+final class OutageCheck {
+
+  /** The bound of the guard, as docs/leases.md states it. */
+  private static final long HOLD_NS = 5 * TTL_NS;
+
+  /** For an election, slow disks and clocks, and the way of the last renewal. */
+  private static final long SLACK_NS = 5 * Settings.SECOND;
+
+  private final World world;
+  private final List<Instance> instances = new ArrayList<>();
+  private long term;
+
+  private static final class Instance {
+    final Granted lease;
+
+    /** When it was renewed last, or when a leader started it again. */
+    long startedNs;
+
+    /** Why the guard must not hold it; empty if it may. */
+    String exempt = "";
+
+    Instance(Granted lease, long startedNs) {
+      this.lease = lease;
+      this.startedNs = startedNs;
+    }
+  }
+
+  OutageCheck(World world) {
+    this.world = world;
+  }
+
+  void run() {
+    for (int i = 0; i < INSTANCES; i++) {
+      world.leases.grant(TTL_SECONDS, this::register);
+    }
+    world.run(RENEWAL_NS);
+    if (instances.size() < INSTANCES) {
+      return; // the cluster is too slow to answer within a renewal interval
+    }
+    renewRegularly();
+    term = world.truth.last().term();
+    watch(TTL_NS + 2 * Settings.SECOND);
+    if (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
+      world.count("leases held");
+      interrupt();
+    }
+    while (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
+      watch(Settings.SECOND);
+    }
+  }
+
+  private void register(Granted lease) {
+    instances.add(new Instance(lease, world.nowNs()));
+    lease.attach(SERVICE + lease.id);
+  }
+
+  private void renewRegularly() {
+    Instance locker = instances.get(0);
+    String lock = "lock/" + Long.toHexString(locker.lease.id);
+    locker.lease.attach(lock);
+    for (int i = 0; i < 3; i++) {
+      instances.subList(0, INSTANCES - 1).forEach(this::renew);
+      if (i == 0) {
+        renewOnce(instances.get(INSTANCES - 1));
+      }
+      world.run(RENEWAL_NS);
+    }
+    instances.subList(0, INSTANCES - 1).forEach(this::renew);
+    if (world.truth.changes().stream().anyMatch(change -> change.key().equals(lock))) {
+      locker.exempt = "it has a lock";
+    }
+  }
+
+  private void interrupt() {
+    Member leader = world.leader();
+    int choice = world.random.nextInt(3);
+    if (choice == 0 && leader != null) {
+      world.operator.handOver(leader);
+    } else if (choice == 1) {
+      instances.subList(1, 3).forEach(this::renewOnce);
+    }
+  }
+
+  private void renew(Instance instance) {
+    instance.startedNs = world.nowNs();
+    instance.lease.renew(world.anyMember());
+  }
+
+  private void renewOnce(Instance instance) {
+    renew(instance);
+    instance.exempt = "it is not renewed regularly";
+  }
+
+  /** Advances the time, and checks the leases that have not ended. */
+  private void watch(long forNs) {
+    for (long untilNs = world.nowNs() + forNs; world.nowNs() < untilNs; ) {
+      world.run(50 * Settings.MS);
+      if (world.truth.last().term() != term) {
+        term = world.truth.last().term();
+        for (Instance instance : instances) {
+          instance.startedNs = world.nowNs();
+          instance.exempt = "this leader has never seen it renewed";
+        }
+      }
+      instances.forEach(this::check);
+    }
+  }
+
+  private void check(Instance instance) {
+    long lateNs = world.nowNs() - instance.startedNs - TTL_NS;
+    boolean mayBeHeld = instance.exempt.isEmpty();
+    that(
+        instance.lease.goneNs() != null || lateNs <= (mayBeHeld ? HOLD_NS : 0) + SLACK_NS,
+        () ->
+            "L11 lease %d exists %d ms after its TTL, although %s"
+                .formatted(
+                    instance.lease.id,
+                    lateNs / Settings.MS,
+                    mayBeHeld ? "its hold is over" : instance.exempt));
+  }
+}

@@ -1,0 +1,68 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.lease.GuardedPrefix;
+import io.mooring.sim.KeySpace;
+import io.mooring.sim.cluster.LeaseHistory.Granted;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * The instances of a service, in runs with the expiry guard. They renew their leases regularly, and
+ * sometimes all lose their network for a while, so that holds meet the faults of the run.
+ */
+final class Registry {
+
+  static final String SERVICE = "services/pay/";
+  static final GuardedPrefix SERVICES = new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
+
+  static final int INSTANCES = 8;
+  static final int TTL_SECONDS = 3;
+  static final long TTL_NS = TTL_SECONDS * Settings.SECOND;
+  static final long RENEWAL_NS = TTL_NS / 3;
+
+  private final World world;
+  private final SplittableRandom random;
+  private final List<Granted> instances = new ArrayList<>();
+  private boolean stopped;
+
+  Registry(World world) {
+    this.world = world;
+    this.random = world.random.split();
+  }
+
+  void start() {
+    if (world.settings.guard() != Settings.Guard.OFF) {
+      world.courier.loop.timer(RENEWAL_NS, this::renewAll);
+    }
+  }
+
+  /** Revokes the leases. */
+  void stop() {
+    stopped = true;
+    instances.forEach(Granted::release);
+  }
+
+  private void renewAll() {
+    if (stopped) {
+      return;
+    }
+    instances.removeIf(lease -> lease.goneNs() != null);
+    instances.forEach(lease -> lease.renew(world.anyMember()));
+    for (int i = instances.size(); i < INSTANCES; i++) {
+      world.leases.grant(TTL_SECONDS, this::register);
+    }
+    boolean outage = random.nextInt(6) == 0;
+    world.courier.loop.timer(
+        outage ? TTL_NS + random.nextLong(TTL_NS) : RENEWAL_NS, this::renewAll);
+  }
+
+  private void register(Granted lease) {
+    instances.add(lease);
+    if (stopped) {
+      lease.release();
+    } else {
+      lease.attach(SERVICE + lease.id);
+    }
+  }
+}
