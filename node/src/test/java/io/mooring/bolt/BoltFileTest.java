@@ -3,6 +3,7 @@ package io.mooring.bolt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.api.testing.Seed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -37,7 +38,7 @@ class BoltFileTest {
 
   @Test
   void readsBackWhatWasWritten() throws IOException {
-    long firstSeed = System.nanoTime();
+    long firstSeed = Seed.of("seed");
     int[][] shapes = {{0, 10, 10}, {1, 10, 10}, {30, 9_000, 10}, {3_000, 20, 300}, {300, 2_000, 9}};
     for (int i = 0; i < shapes.length; i++) {
       long seed = firstSeed + i;
@@ -94,7 +95,7 @@ class BoltFileTest {
   /** Whatever is damaged, reading ends, and with no other exception than the one for damage. */
   @Test
   void survivesAnyDamage() throws IOException {
-    long seed = System.nanoTime();
+    long seed = Seed.of("seed");
     Random random = new Random(seed);
     byte[] file = sample();
     int refused = 0;

@@ -3,10 +3,10 @@ package io.mooring.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Operation.Kind;
 import io.mooring.check.Operation.Mode;
 import io.mooring.check.Operation.Outcome;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,7 @@ class LinearizerTest {
   private static final int HISTORIES = Integer.getInteger("check.histories", 2_000);
   private static final int MAX_OPERATIONS = 7;
 
-  private final long seed = Long.getLong("check.seed", new SecureRandom().nextLong());
+  private final long seed = Seed.of("check.seed");
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

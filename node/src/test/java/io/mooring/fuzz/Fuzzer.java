@@ -1,5 +1,6 @@
 package io.mooring.fuzz;
 
+import io.mooring.api.testing.Seed;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.TestReporter;
 
@@ -8,7 +9,7 @@ import org.junit.jupiter.api.TestReporter;
  * can take any time:
  *
  * <pre>
- *   mvn -Dfast -pl node -am -Dtest='*FuzzTest' -Dfuzz.seconds=600 \
+ *   mvn -Dfast -pl node -am -Dtest='*FuzzTest' -Dfuzz.seconds=600 -Dseeds=new \
  *     -Dsurefire.failIfNoSpecifiedTests=false test
  * </pre>
  *
@@ -56,7 +57,7 @@ public final class Fuzzer {
    * @param check runs after each batch of rounds
    */
   public static void run(TestReporter reporter, String decoder, Round round, Check check) {
-    long begin = Long.getLong("fuzz.seed", System.nanoTime());
+    long begin = Seed.of("fuzz.seed");
     // A repetition must reach the last round of the batch that failed, however slow it is.
     int minRounds = Long.getLong("fuzz.seed") == null ? MIN_ROUNDS : BATCH;
     long endNs = System.nanoTime() + DURATION_NS;

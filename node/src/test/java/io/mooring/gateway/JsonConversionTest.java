@@ -12,6 +12,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import io.mooring.error.EtcdException;
@@ -29,7 +30,7 @@ class JsonConversionTest {
 
   private static final int ROUNDS = Integer.getInteger("json.rounds", 10);
 
-  private final long seed = Long.getLong("json.seed", System.nanoTime());
+  private final long seed = Seed.of("json.seed");
   private final Random random = new Random(seed);
   private final RandomMessages messages = new RandomMessages(random);
 

@@ -16,10 +16,10 @@ import io.mooring.api.etcdserverpb.AuthenticateResponse;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.it.RandomCalls.Call;
 import io.mooring.it.RawClient.Reply;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -60,7 +60,7 @@ class AuthDifferentialIT {
   @MethodSource("engines")
   @Covers({"B52", "B54", "B55", "B56", "B57", "B58", "X3", "X5", "X6"})
   void answersLikeEtcd(String engine) {
-    long seed = Long.getLong("differential.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("differential.seed");
     try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"), "--bcrypt-cost=4");
         TestNode mooring = TestNode.start(temp.resolve("mooring"), engine, "--bcrypt-cost=4");
         RawClient theirs = new RawClient(etcd.clientPort());

@@ -3,8 +3,8 @@ package io.mooring.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -57,7 +57,7 @@ class CrashIT {
   @MethodSource("engines")
   @Covers({"P2", "P5", "P6", "P9", "P10", "P11", "R2", "M1", "M7", "L1", "L3", "F3", "S21"})
   void acknowledgedWritesSurviveKills(String engine) throws Exception {
-    long seed = Long.getLong("crash.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("crash.seed");
     Random random = new Random(seed);
     int round = 0;
     try {

@@ -17,10 +17,10 @@ import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.it.RandomCalls.Call;
 import io.mooring.it.RawClient.Reply;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -61,7 +61,7 @@ class DifferentialIT {
   @MethodSource("engines")
   @Covers({"P2", "P8", "P10", "P11", "P15", "P16", "S15", "M1", "M2", "M3", "M4"})
   void answersLikeEtcd(String engine, TestReporter reporter) {
-    long seed = Long.getLong("differential.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("differential.seed");
     for (int attempt = 1; !answersLikeEtcd(engine, seed, reporter); attempt++, seed++) {
       assumeThat(attempt).as("etcd itself ended, not Mooring; attempts").isLessThan(ATTEMPTS);
     }

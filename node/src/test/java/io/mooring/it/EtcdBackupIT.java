@@ -18,6 +18,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.local.SnapshotCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -45,7 +46,7 @@ class EtcdBackupIT {
   @Test
   @Covers("M13")
   void everyRevisionIsTheSameAsInEtcd() {
-    long seed = System.nanoTime();
+    long seed = Seed.of("seed");
     Path backup = directory.resolve("backup.db");
     List<List<KeyValue>> expected;
     HashKVResponse hash;

@@ -2,9 +2,9 @@ package io.mooring.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class HashKvIT {
   @ParameterizedTest
   @MethodSource("engines")
   void hashesAreThoseOfEtcd(String engine) {
-    long seed = Long.getLong("differential.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("differential.seed");
     try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"));
         TestNode mooring = TestNode.start(temp.resolve("mooring"), engine);
         RawClient theirs = new RawClient(etcd.clientPort());

@@ -20,6 +20,7 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.api.testing.Seed;
 import io.mooring.local.ImportCommand;
 import io.mooring.local.SnapshotCommand;
 import java.io.ByteArrayOutputStream;
@@ -45,7 +46,7 @@ class ImportIT {
 
   @TempDir Path directory;
 
-  private final long seed = System.nanoTime();
+  private final long seed = Seed.of("seed");
 
   @Test
   void aStoreMovesUnderLoadAndBack() {

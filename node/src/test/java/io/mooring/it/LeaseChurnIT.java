@@ -24,8 +24,8 @@ import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,7 +103,7 @@ class LeaseChurnIT {
   @Test
   @Covers({"P17", "P18", "P19", "P20", "L6"})
   void noLeaseEndsEarlyEndsLateOrRemains() throws Exception {
-    long seed = Long.getLong("lease.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("lease.seed");
     try (TestNode mooring = TestNode.start(temp, "lmdb");
         RawClient client = new RawClient(mooring.clientPort())) {
       Ends ends = new Ends();

@@ -15,6 +15,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.api.testing.Seed;
 import io.mooring.api.v3electionpb.CampaignRequest;
 import io.mooring.api.v3electionpb.CampaignResponse;
 import io.mooring.api.v3electionpb.LeaderKey;
@@ -29,7 +30,6 @@ import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.api.v3lockpb.UnlockResponse;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -69,7 +69,7 @@ class LockDifferentialIT {
 
   @TempDir Path temp;
 
-  private final long seed = Long.getLong("locks.seed", new SecureRandom().nextLong());
+  private final long seed = Seed.of("locks.seed");
   private final Random random = new Random(seed);
   private final Deque<String> recent = new ArrayDeque<>();
   private final List<Waiting> waiting = new ArrayList<>();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.error.EtcdError;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
@@ -146,7 +147,7 @@ class SimpleTokensTest {
         }) {
       assertThat(verify(other)).as(other.substring(0, Math.min(80, other.length()))).isNull();
     }
-    long seed = System.nanoTime();
+    long seed = Seed.of("seed");
     Random random = new Random(seed);
     for (int i = 0; i < 5_000; i++) {
       StringBuilder text = new StringBuilder(random.nextInt(4) == 0 ? token : "");

@@ -3,10 +3,10 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -46,7 +46,7 @@ class ClusterHistoryIT {
 
   @TempDir Path temp;
 
-  private final long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+  private final long seed = Seed.of("history.seed");
   private final Random random = new Random(seed);
 
   @ParameterizedTest

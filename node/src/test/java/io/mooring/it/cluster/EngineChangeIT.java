@@ -3,9 +3,9 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
@@ -24,7 +24,7 @@ class EngineChangeIT {
   @Test
   @Covers("F24")
   void clusterChangesItsEngineWithoutEffectOnClients(TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), MEMBERS);
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
       for (int member = 0; member < MEMBERS; member++) {

@@ -3,9 +3,9 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class FiveMembersIT {
   @Test
   @Covers({"F1", "P3"})
   void clusterOfFiveSurvivesTheLossOfTwoMembers(TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     List<Program> programs =
         List.of(
             Program.mooring("lmdb"),

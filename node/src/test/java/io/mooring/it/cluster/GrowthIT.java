@@ -3,10 +3,10 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +32,7 @@ class GrowthIT {
   @Test
   @Covers({"R18", "R21", "R22", "F23"})
   void aClusterGrowsAndShrinksUnderLoad(TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, program(0), 1);
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
       load.awaitAnswers(ANSWERS);

@@ -3,10 +3,10 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -43,7 +43,7 @@ class KillHistoryIT {
   @ValueSource(strings = {"etcd", "memory", "lmdb", "rocksdb"})
   @Covers({"P1", "P3", "P5", "P6", "P7", "P9", "P10", "P11", "P12", "P13", "C5"})
   void historyUnderKillsIsLinearizable(String name, TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     Random random = new Random(seed);
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring(name);
     try (ServerCluster server = ServerCluster.start(temp, program, 1);
@@ -68,7 +68,7 @@ class KillHistoryIT {
   @Test
   @Covers({"F2", "P3", "P5", "P25"})
   void historyIsLinearizableWhenTheLeaderIsKilledEverySecond(TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     int kills = 0;
     try (ServerCluster cluster = ServerCluster.start(temp, mixed());
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
@@ -95,7 +95,7 @@ class KillHistoryIT {
   @Test
   @Covers({"F3", "P3", "P25"})
   void historyUnderPowerCutsIsLinearizable(TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, mixed());
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
       for (int i = 0; i < KILLS; i++) {

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import io.mooring.it.RawClient.Reply;
 import io.mooring.sim.KeySpace;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -55,7 +55,7 @@ class LeaderLossIT {
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring("lmdb");
     List<Long> standstills = new ArrayList<>();
     int lostVotes = 0;
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.startDirect(temp, program, MEMBERS);
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS);
         Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {

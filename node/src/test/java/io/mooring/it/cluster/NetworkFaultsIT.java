@@ -3,9 +3,9 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ class NetworkFaultsIT {
 
   @TempDir Path temp;
 
-  private final long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+  private final long seed = Seed.of("history.seed");
   private final Random random = new Random(seed);
   private final Map<String, Long> counts = new TreeMap<>();
   private ServerCluster cluster;

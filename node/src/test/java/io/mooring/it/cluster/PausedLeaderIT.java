@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Operation.Mode;
 import io.mooring.check.Report;
 import io.mooring.it.RawClient;
 import io.mooring.it.RawClient.Reply;
 import io.mooring.sim.Calls;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +46,7 @@ class PausedLeaderIT {
   @Test
   @Covers({"F7", "P3"})
   void resumedLeaderReturnsNoStaleData(TestReporter reporter) {
-    long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+    long seed = Seed.of("history.seed");
     List<Program> programs =
         List.of(Program.mooring("lmdb"), Program.mooring("rocksdb"), Program.mooring("memory"));
     try (ServerCluster cluster = ServerCluster.start(temp, programs);

@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.it.RawClient;
 import io.mooring.it.RawClient.Reply;
 import io.mooring.it.ServerProcess;
@@ -21,7 +22,6 @@ import io.mooring.it.cluster.DiskRecorder.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -73,7 +73,7 @@ class PowerLossIT {
 
   @TempDir Path temp;
 
-  private final long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+  private final long seed = Seed.of("history.seed");
   private final Random random = new Random(seed);
   private final ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
 

@@ -17,6 +17,7 @@ import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import io.mooring.it.MetricsPage;
 import io.mooring.it.RawClient;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -92,7 +92,7 @@ class ProcessFaultsIT {
 
   @TempDir Path temp;
 
-  private final long seed = Long.getLong("history.seed", new SecureRandom().nextLong());
+  private final long seed = Seed.of("history.seed");
   private final Random random = new Random(seed);
   private final Map<String, Long> counts = new TreeMap<>();
   private List<SystemCallFaults> calls;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.MoveLeaderRequest;
 import io.mooring.api.etcdserverpb.MoveLeaderResponse;
+import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import io.mooring.it.RawClient;
 import io.mooring.it.Release;
@@ -37,7 +38,7 @@ class RollingUpgradeIT {
   @Test
   void clientsKeepWritingWhileMembersChangeTheirVersion(TestReporter reporter) {
     List<Program> previous = Stream.of("lmdb", "rocksdb", "memory").map(this::previous).toList();
-    long seed = Long.getLong("history.seed", 1);
+    long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
       try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
         for (List<Program> next : List.of(Program.mixed(), previous)) {

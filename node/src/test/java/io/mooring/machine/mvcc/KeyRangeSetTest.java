@@ -3,6 +3,7 @@ package io.mooring.machine.mvcc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.testing.Seed;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ class KeyRangeSetTest {
   /** Compares with the ranges themselves, key by key, over all keys of up to two letters. */
   @Test
   void equalsTheRangesItWasMadeOf() {
-    long seed = new java.security.SecureRandom().nextLong();
+    long seed = Seed.of("seed");
     Random random = new Random(seed);
     List<String> keys = new ArrayList<>();
     for (char a = 'a'; a <= 'f'; a++) {

@@ -14,9 +14,9 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.api.testing.Seed;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -33,7 +33,7 @@ class SortedPartsTest {
 
   @Test
   void allPartsTogetherEqualTheWholeRange() {
-    long seed = new SecureRandom().nextLong();
+    long seed = Seed.of("seed");
     Random random = new Random(seed);
     EngineConfig config = EngineConfig.of(directory, SortedPartsTest::failed, new PinRegistry());
     try (MvccEngine engine = new MemoryEngineProvider().open(config)) {

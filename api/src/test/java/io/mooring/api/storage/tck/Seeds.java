@@ -1,10 +1,11 @@
 package io.mooring.api.storage.tck;
 
+import io.mooring.api.testing.Seed;
 import java.util.Random;
 
 /**
- * Runs a test with random seeds and names the seed if the test fails. Use {@code -Dmooring.seed} to
- * repeat a run.
+ * Runs a test with several seeds and names the seed if the test fails. Use {@code -Dmooring.seed}
+ * to repeat a run.
  */
 public final class Seeds {
 
@@ -20,8 +21,9 @@ public final class Seeds {
   /** Runs a test several times, each time with another seed. */
   public static void run(int rounds, Body body) {
     Long fixed = Long.getLong("mooring.seed");
+    long first = Seed.of("mooring.seed");
     for (int i = 0; i < (fixed == null ? rounds : 1); i++) {
-      long seed = fixed == null ? System.nanoTime() * 31 + i : fixed;
+      long seed = fixed == null ? first + i : fixed;
       try {
         body.run(new Random(seed));
       } catch (Throwable failure) {

@@ -2,6 +2,7 @@ package io.mooring.api.storage.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.testing.Seed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +24,7 @@ class PersistentTreeTest {
   @ValueSource(ints = {3, 40, 400, 20_000})
   void behavesAsASortedMapAndOldTreesNeverChange(int keySpace) {
     for (int round = 0; round < 4; round++) {
-      long seed = System.nanoTime();
+      long seed = Seed.of("seed") + round;
       try {
         runAgainstModel(new Random(seed), keySpace);
       } catch (Throwable failure) {
