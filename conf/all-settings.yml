@@ -103,13 +103,13 @@
 
 # Limits
 
-# largest request of a client
+# largest request of a client, up to 64 MiB
 #max-request-bytes: 1572864
 
 # operations in one transaction
 #max-txn-ops: 128
 
-# streams of one client connection
+# streams of one client connection; 0: any number
 #max-concurrent-streams: 10000
 
 # client connections of this member

@@ -109,6 +109,14 @@ final class MemberProcess {
     for (String note : notes) {
       log.info("{}", note);
     }
+    // One of them may be about the very variable that has set the level.
+    for (String warning : config.warnings()) {
+      if (log.isWarnEnabled()) {
+        log.warn("{}", warning);
+      } else {
+        terminal.println("mooring: " + warning);
+      }
+    }
   }
 
   /** Stops the member. Runs as shutdown hook, after a signal or a removal from the cluster. */

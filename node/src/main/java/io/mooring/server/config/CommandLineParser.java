@@ -7,12 +7,13 @@ import java.util.Map;
 
 /**
  * Parses the command line like Go's flag package: {@code --x v}, {@code --x=v}, or both with one
- * dash. A switch takes a value only after "=". There is no library for it because loading one would
- * take a tenth of the time of a start.
+ * dash. A switch may also have true or false as the next word. There is no library for it because
+ * loading one would take a tenth of the time of a start.
  */
 public final class CommandLineParser {
 
-  private static final String IGNORED_PREFIX = "experimental-";
+  /** Flags of earlier releases of etcd, and those that its builds for code coverage are given. */
+  private static final List<String> IGNORED_PREFIXES = List.of("experimental-", "test.");
 
   /** What the program does. */
   public enum Action {
@@ -57,6 +58,10 @@ public final class CommandLineParser {
   }
 
   private void flag(String word) {
+    // An empty word is what a script makes of an unset variable in quotes.
+    if (word.isEmpty() || (word.equals("--") && next == words.size())) {
+      return;
+    }
     if (!word.startsWith("-") || word.equals("-") || word.equals("--")) {
       throw ConfigException.of(
           "unexpected argument " + ConfigException.quote(word) + "; see mooring --help");
@@ -71,7 +76,11 @@ public final class CommandLineParser {
     }
     switch (name) {
       case "help", "h" -> action = Action.HELP;
-      case "version" -> action = action == Action.HELP ? action : Action.VERSION;
+      case "version" -> {
+        boolean off =
+            equals >= 0 && Boolean.FALSE.equals(Spellings.bool(body.substring(equals + 1)));
+        action = off || action == Action.HELP ? action : Action.VERSION;
+      }
       default -> unknown(name, equals < 0);
     }
   }
@@ -79,7 +88,10 @@ public final class CommandLineParser {
   /** Returns the value of a flag without "=". */
   private String value(Flag flag) {
     if (flag.kind() == Flag.Kind.SWITCH) {
-      return "true";
+      return nextIsValue() && Spellings.bool(words.get(next)) != null ? words.get(next++) : "true";
+    }
+    if (flag.kind() == Flag.Kind.OPTIONAL) {
+      return nextIsValue() ? words.get(next++) : "";
     }
     if (next == words.size()) {
       throw ConfigException.usage("flag --" + flag.name() + " needs a value");
@@ -88,14 +100,18 @@ public final class CommandLineParser {
   }
 
   private void unknown(String name, boolean mayTakeNext) {
-    if (!name.startsWith(IGNORED_PREFIX)) {
+    if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
       String hint = Nearest.hint(name, FlagCatalogue.instance().names(), "--");
       throw ConfigException.usage(
           "unknown flag " + ConfigException.quote("--" + name) + hint + " (see mooring --help)");
     }
-    notes.add(name + " is accepted and has no effect: no such part here");
-    if (mayTakeNext && next < words.size() && !words.get(next).startsWith("-")) {
+    notes.add(name + " is accepted and has no effect: not applicable to Mooring");
+    if (mayTakeNext && nextIsValue()) {
       next++;
     }
+  }
+
+  private boolean nextIsValue() {
+    return next < words.size() && !words.get(next).startsWith("-");
   }
 }

@@ -86,6 +86,7 @@ public final class ConfigCommand {
     List<String> notes = new ArrayList<>(parsed.notes());
     notes.addAll(settings.notes());
     notes.forEach(note -> out.println("note: " + note));
+    config.warnings().forEach(warning -> out.println("warning: " + warning));
   }
 
   private static String shown(String value) {

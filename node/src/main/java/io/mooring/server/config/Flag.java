@@ -19,11 +19,15 @@ public record Flag(
   public enum Kind {
     TEXT("text"),
     NUMBER("n"),
+    BYTES("bytes"),
+    MILLISECONDS("ms"),
     SWITCH("true|false"),
     DURATION("duration"),
     LIST("a,b"),
     URLS("urls"),
-    FILE("file");
+    FILE("file"),
+    /** Any value or none, for a flag that is ignored. */
+    OPTIONAL("[text]");
 
     private final String label;
 

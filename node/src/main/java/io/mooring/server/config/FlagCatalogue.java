@@ -75,10 +75,10 @@ public final class FlagCatalogue {
         Kind.URLS,
         "",
         "where HTTP is served; listen-client-urls then serve gRPC alone");
-    honoured("heartbeat-interval", Kind.NUMBER, "100", "milliseconds between heartbeats");
+    honoured("heartbeat-interval", Kind.MILLISECONDS, "100", "milliseconds between heartbeats");
     honoured(
         "election-timeout",
-        Kind.NUMBER,
+        Kind.MILLISECONDS,
         "1000",
         "milliseconds without a leader before an election; at least 5 heartbeats");
     noted("initial-election-tick-advance", Kind.SWITCH, "true", "no member waits longer for it");
@@ -89,7 +89,7 @@ public final class FlagCatalogue {
     honoured("storage-engine", Kind.TEXT, "lmdb", "memory, lmdb or rocksdb; fixed by first start");
     honoured(
         "quota-backend-bytes",
-        Kind.NUMBER,
+        Kind.BYTES,
         "0",
         "bytes of data at which writes are refused; 0: none (engine memory: by its heap)");
     noted("snapshot-count", Kind.NUMBER, "10000", "the log is cut as engines sync, by bytes");
@@ -110,7 +110,7 @@ public final class FlagCatalogue {
     noted("backend-batch-interval", Kind.DURATION, "0s", "engines batch by themselves");
     noted("backend-batch-limit", Kind.NUMBER, "0", "engines batch by themselves");
     noted("bootstrap-defrag-threshold-megabytes", Kind.NUMBER, "0", "never needed");
-    noted("memory-mlock", Kind.SWITCH, "false", "no such part here");
+    noted("memory-mlock", Kind.SWITCH, "false", "not applicable to Mooring");
   }
 
   private void cluster() {
@@ -172,18 +172,23 @@ public final class FlagCatalogue {
 
   private void limits() {
     group = Group.LIMITS;
-    honoured("max-request-bytes", Kind.NUMBER, "1572864", "largest request of a client");
+    honoured(
+        "max-request-bytes", Kind.BYTES, "1572864", "largest request of a client, up to 64 MiB");
     honoured("max-txn-ops", Kind.NUMBER, "128", "operations in one transaction");
-    honoured("max-concurrent-streams", Kind.NUMBER, "10000", "streams of one client connection");
+    honoured(
+        "max-concurrent-streams",
+        Kind.NUMBER,
+        "10000",
+        "streams of one client connection; 0: any number");
     honoured("max-connections", Kind.NUMBER, "20000", "client connections of this member");
     honoured(
         "max-held-log-bytes",
-        Kind.NUMBER,
+        Kind.BYTES,
         "1073741824",
         "log kept for members that are behind; 0: they get the whole state");
     honoured(
         "snapshot-send-rate-bytes",
-        Kind.NUMBER,
+        Kind.BYTES,
         "67108864",
         "bytes a second at which a leader sends its whole state to other members");
     honoured(
@@ -345,11 +350,12 @@ public final class FlagCatalogue {
             "max-retry-attempts",
             "peer-heartbeat-interval",
             "peer-election-timeout",
-            "retry-interval")) {
-      noted(name, Kind.TEXT, "", "ignored, as etcd does");
-    }
-    for (String name : List.of("force", "snapshot", "v", "vv")) {
-      noted(name, Kind.SWITCH, "", "ignored, as etcd does");
+            "retry-interval",
+            "force",
+            "snapshot",
+            "v",
+            "vv")) {
+      noted(name, Kind.OPTIONAL, "", "ignored, as etcd does");
     }
   }
 

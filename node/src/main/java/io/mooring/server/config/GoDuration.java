@@ -4,7 +4,10 @@ import java.math.BigDecimal;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Parses durations in the format of Go: {@code 1h30m}, {@code 1.5s}, {@code 100ms}, {@code 0}. */
+/**
+ * Parses durations in the format of Go: {@code 1h30m}, {@code 1.5s}, {@code 100ms}, {@code 0}.
+ * Unlike Go it knows days, as in {@code 7d}.
+ */
 final class GoDuration {
 
   private static final Map<String, Long> UNITS_NS =
@@ -16,7 +19,8 @@ final class GoDuration {
           "ms", 1_000_000L,
           "s", 1_000_000_000L,
           "m", 60_000_000_000L,
-          "h", 3_600_000_000_000L);
+          "h", 3_600_000_000_000L,
+          "d", 86_400_000_000_000L);
 
   private GoDuration() {}
 
@@ -27,7 +31,7 @@ final class GoDuration {
     if (rest.equals("0")) {
       return 0L;
     }
-    if (rest.isEmpty() || rest.length() > 64) {
+    if (rest.isEmpty() || rest.length() > 1_000) {
       return null;
     }
     long total = 0;

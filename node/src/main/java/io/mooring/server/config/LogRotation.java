@@ -2,12 +2,12 @@ package io.mooring.server.config;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
 
 /**
  * When a log file is replaced by a new one, and which old ones are kept.
@@ -25,6 +25,8 @@ public record LogRotation(
       "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\":"
           + " false}";
 
+  private static final int MAX_NUMBER = 1_000_000;
+
   private static final Set<String> KEYS =
       Set.of("maxsize", "maxage", "maxbackups", "localtime", "compress");
 
@@ -35,14 +37,15 @@ public record LogRotation(
       return null;
     }
     if (Set.of("stderr", "stdout").containsAll(outputs)) {
-      throw on.refuse("needs a file in log-outputs");
+      on.warn("has no effect without a file in log-outputs");
+      return null;
     }
     Setting setting = settings.get("log-rotation-config-json");
-    Map<?, ?> json = parse(setting);
-    for (Object key : json.keySet()) {
+    Map<String, Node> json = parse(setting);
+    for (String key : json.keySet()) {
       if (!KEYS.contains(key)) {
-        String name = String.valueOf(key);
-        throw setting.refuse("has no key " + name + Nearest.hint(name, KEYS, ""));
+        String hint = Nearest.hint(key, KEYS, "");
+        setting.warn("unknown key " + ConfigException.quote(key) + " is ignored" + hint);
       }
     }
     int megabytes = number(setting, json, "maxsize");
@@ -55,11 +58,11 @@ public record LogRotation(
   }
 
   /** Parses JSON as YAML, which contains it. A parser of Vert.x would create loggers too early. */
-  private static Map<?, ?> parse(Setting setting) {
+  private static Map<String, Node> parse(Setting setting) {
     try {
-      Object parsed = new Yaml(new SafeConstructor(new LoaderOptions())).load(setting.value());
-      if (parsed instanceof Map<?, ?> map) {
-        return map;
+      if (YamlDocument.parse(setting.text()) instanceof MappingNode mapping) {
+        return YamlDocument.entries(
+            mapping, key -> setting.warn("a key is repeated; the last wins"));
       }
     } catch (YAMLException e) {
       // The message below says what is expected.
@@ -67,19 +70,28 @@ public record LogRotation(
     throw setting.refuse("must be a JSON object such as " + DEFAULT);
   }
 
-  private static int number(Setting setting, Map<?, ?> json, String key) {
-    Object value = json.containsKey(key) ? json.get(key) : 0;
-    if (!(value instanceof Integer number) || number < 0 || number > 1_000_000) {
-      throw setting.refuse(key + " must be a whole number from 0 to 1000000");
+  /** A negative number means the same as 0, and one above {@link #MAX_NUMBER} is never reached. */
+  private static int number(Setting setting, Map<String, Node> json, String key) {
+    Long number = Spellings.wholeNumber(text(json, key));
+    if (number == null) {
+      throw setting.refuse(key + " must be a whole number");
     }
-    return number;
+    return (int) Math.max(0, Math.min(number, MAX_NUMBER));
   }
 
-  private static boolean isTrue(Setting setting, Map<?, ?> json, String key) {
-    Object value = json.containsKey(key) ? json.get(key) : false;
-    if (!(value instanceof Boolean flag)) {
+  private static boolean isTrue(Setting setting, Map<String, Node> json, String key) {
+    Boolean on = Spellings.bool(text(json, key));
+    if (on == null) {
       throw setting.refuse(key + " must be true or false");
     }
-    return flag;
+    return on;
+  }
+
+  /** Returns "0", which is false as well, for a key without a value. */
+  private static String text(Map<String, Node> json, String key) {
+    Node node = json.get(key);
+    return node == null || YamlDocument.isNull(node)
+        ? "0"
+        : Objects.requireNonNullElse(YamlDocument.scalar(node), "");
   }
 }

@@ -5,21 +5,18 @@ import io.mooring.lease.GuardedPrefix;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All settings of one member, checked and with units. Each group has its own record, and beside it
- * the code that reads the group from the flags. A new setting needs a line in {@link
- * FlagCatalogue}, a component here, and the class that uses it. Collections are immutable.
+ * the code that reads the group from the flags; longer ones have a class, such as {@link
+ * UrlSettings}. A new setting needs a line in {@link FlagCatalogue}, a component here, and the
+ * class that uses it. Collections are immutable.
  *
  * @param name name of the member
  * @param dataDir data directory
@@ -36,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param logs log output and metrics
  * @param tls certificates, and which ones of others are accepted
  * @param disk where the log is, and whether it is synced
+ * @param warnings for the log: settings that are ignored, or used otherwise than they are written
  */
 public record NodeConfig(
     String name,
@@ -52,10 +50,11 @@ public record NodeConfig(
     Auth auth,
     Logs logs,
     TlsSettings tls,
-    Disk disk) {
+    Disk disk,
+    List<String> warnings) {
 
   /**
-   * Reads and checks all settings. Touches neither disk nor network.
+   * Reads and checks all settings. Changes no file and opens no socket.
    *
    * @param engines names of the available storage engines
    * @throws ConfigException names the first setting with an invalid value, and the rule
@@ -63,44 +62,42 @@ public record NodeConfig(
   public static NodeConfig read(Settings settings, Set<String> engines) {
     String name = readName(settings.get("name"));
     Path dataDir = readDataDir(settings.get("data-dir"), name);
-    Urls urls = Urls.read(settings);
+    ClusterSettings cluster = new ClusterSettings(settings, name, dataDir);
+    Urls urls = cluster.withAdvertisedPeers(UrlSettings.read(settings));
     checkFeatureGates(settings.get("feature-gates"));
     return new NodeConfig(
         name,
         dataDir,
-        readEngine(settings.get("storage-engine"), engines),
+        settings.get("storage-engine").oneOf(engines.stream().sorted().toList()),
         urls,
-        Cluster.read(settings, name, urls),
+        cluster.read(urls),
         Rules.read(settings),
         Limits.read(settings),
         Keepalive.read(settings),
         Timing.read(settings),
         Compaction.read(settings),
         Http.read(settings),
-        Auth.read(settings),
-        Logs.read(settings),
+        AuthSettings.read(settings),
+        LogSettings.read(settings),
         TlsSettings.read(settings, dataDir, urls),
-        Disk.read(settings));
+        Disk.read(settings),
+        settings.warnings()); // last, since reading the others adds to them
   }
 
   private static String readName(Setting setting) {
-    if (!setting.value().matches("[^\\s=,/\\p{Cntrl}]+")) {
-      throw setting.refuse("must not be empty nor contain space, '=', ',' or '/'");
+    if (setting.value().isBlank()) {
+      setting.warn("is empty; using " + setting.text());
     }
-    return setting.value();
+    // Clients print the name, and it is a part of the default path of the data directory.
+    if (setting.text().chars().anyMatch(Character::isISOControl)) {
+      throw setting.refuse("must not contain control characters");
+    }
+    return setting.text();
   }
 
   private static Path readDataDir(Setting setting, String name) {
     String path = setting.value().isEmpty() ? name + ".mooring" : setting.value();
     return Check.present(setting.path(path), "an empty path");
-  }
-
-  private static String readEngine(Setting setting, Set<String> engines) {
-    if (!engines.contains(setting.value())) {
-      String known = String.join(", ", engines.stream().sorted().toList());
-      throw setting.refuse("must be one of " + known + Nearest.hint(setting.value(), engines, ""));
-    }
-    return setting.value();
   }
 
   private static final Set<String> FEATURE_GATES =
@@ -119,15 +116,12 @@ public record NodeConfig(
 
   /** Feature gates have no effect; they are checked so that a typing error is found. */
   private static void checkFeatureGates(Setting setting) {
-    if (setting.value().isEmpty()) {
-      return;
-    }
-    for (String part : setting.value().split(",", -1)) {
-      String[] pair = part.strip().split("=", -1);
-      if (!FEATURE_GATES.contains(pair[0])) {
-        throw setting.refuse("unrecognized feature gate: " + pair[0]);
+    for (String part : setting.list()) {
+      String[] pair = part.split("=", -1);
+      if (!FEATURE_GATES.contains(pair[0].strip())) {
+        throw setting.refuse("unrecognized feature gate: " + ConfigException.quote(pair[0]));
       }
-      if (pair.length != 2 || !Set.of("true", "false").contains(pair[1])) {
+      if (pair.length != 2 || Spellings.bool(pair[1]) == null) {
         throw setting.refuse("must be Name=true or Name=false, comma separated");
       }
     }
@@ -149,27 +143,7 @@ public record NodeConfig(
       List<URI> advertiseClient,
       List<URI> listenPeer,
       List<URI> advertisePeer,
-      List<URI> listenMetrics) {
-
-    private static Urls read(Settings settings) {
-      List<URI> listenClient = settings.get("listen-client-urls").listenUrls();
-      if (settings.isSet("listen-client-urls") && !settings.isSet("advertise-client-urls")) {
-        throw ConfigException.of(
-            "--advertise-client-urls is required when --listen-client-urls is set explicitly");
-      }
-      return new Urls(
-          listenClient,
-          optional(settings.get("listen-client-http-urls")),
-          settings.get("advertise-client-urls").urls(),
-          settings.get("listen-peer-urls").listenUrls(),
-          settings.get("initial-advertise-peer-urls").urls(),
-          optional(settings.get("listen-metrics-urls")));
-    }
-
-    private static List<URI> optional(Setting setting) {
-      return setting.value().isEmpty() ? List.of() : setting.listenUrls();
-    }
-  }
+      List<URI> listenMetrics) {}
 
   /**
    * The cluster at the first start of this member; later starts ignore it.
@@ -184,56 +158,7 @@ public record NodeConfig(
       String token,
       boolean existing,
       @Nullable Srv srv,
-      @Nullable Registry registry) {
-
-    private static Cluster read(Settings settings, String name, NodeConfig.Urls urls) {
-      String state = settings.get("initial-cluster-state").value();
-      if (!Set.of("new", "existing").contains(state)) {
-        throw settings.get("initial-cluster-state").refuse("must be new or existing");
-      }
-      Setting members = settings.get("initial-cluster");
-      Registry registry = Registry.read(settings);
-      return new Cluster(
-          members.value().isEmpty() ? Map.of(name, urls.advertisePeer) : readMembers(members),
-          registry == null ? settings.get("initial-cluster-token").value() : registry.token,
-          state.equals("existing"),
-          readSrv(settings, members),
-          registry);
-    }
-
-    private static @Nullable Srv readSrv(Settings settings, Setting members) {
-      Setting domain = settings.get("discovery-srv");
-      if (domain.value().isEmpty()) {
-        return null;
-      }
-      if (!members.value().isEmpty()) {
-        throw domain.refuse("cannot be set together with initial-cluster");
-      }
-      if (!domain.value().matches("[A-Za-z0-9_.-]+")) {
-        throw domain.refuse("must be a domain such as example.com");
-      }
-      return new Srv(domain.value(), settings.get("discovery-srv-name").value());
-    }
-
-    private static Map<String, List<URI>> readMembers(Setting setting) {
-      Map<String, List<URI>> members = new LinkedHashMap<>();
-      Set<URI> seen = new HashSet<>();
-      for (String part : setting.value().split(",", -1)) {
-        int equals = part.indexOf('=');
-        if (equals <= 0) {
-          throw setting.refuse("must be name=url[,name=url...]");
-        }
-        URI url = setting.url(part.substring(equals + 1).strip());
-        if (!seen.add(url)) {
-          throw setting.refuse("initial cluster " + setting.value() + " has duplicate url");
-        }
-        // A member with several URLs has its name several times.
-        members.computeIfAbsent(part.substring(0, equals).strip(), n -> new ArrayList<>()).add(url);
-      }
-      members.replaceAll((memberName, urls) -> List.copyOf(urls));
-      return Map.copyOf(members);
-    }
-  }
+      @Nullable Registry registry) {}
 
   /**
    * Service records of DNS.
@@ -250,49 +175,7 @@ public record NodeConfig(
    * @param options of the connection, by the names that etcdctl has for them
    * @param timeoutNs time for a request
    */
-  public record Registry(String token, Map<String, String> options, long timeoutNs) {
-
-    private static @Nullable Registry read(Settings settings) {
-      Setting endpoints = settings.get("discovery-endpoints");
-      Setting token = settings.get("discovery-token");
-      if (endpoints.value().isEmpty() && token.value().isEmpty()) {
-        return null;
-      }
-      if (endpoints.value().isEmpty()) {
-        throw token.refuse("needs discovery-endpoints, too");
-      }
-      if (token.value().isEmpty()) {
-        throw endpoints.refuse("needs discovery-token, too");
-      }
-      for (String other : List.of("initial-cluster", "discovery-srv")) {
-        if (!settings.get(other).value().isEmpty()) {
-          throw endpoints.refuse("cannot be set together with " + other);
-        }
-      }
-      if (endpoints.value().contains("@")) {
-        throw endpoints.refuse("must not contain a user: set discovery-user");
-      }
-      Map<String, String> options = new HashMap<>();
-      for (String option :
-          List.of(
-              "endpoints",
-              "cacert",
-              "cert",
-              "key",
-              "insecure-skip-tls-verify",
-              "user",
-              "password")) {
-        String value = settings.get("discovery-" + option).value();
-        if (!value.isEmpty()) {
-          options.put(option, value);
-        }
-      }
-      return new Registry(
-          token.value(),
-          Map.copyOf(options),
-          settings.get("discovery-request-timeout").durationNs());
-    }
-  }
+  public record Registry(String token, Map<String, String> options, long timeoutNs) {}
 
   /** Returns these settings with other members at the first start. */
   public NodeConfig withMembers(Map<String, List<URI>> members) {
@@ -311,7 +194,8 @@ public record NodeConfig(
         auth,
         logs,
         tls,
-        disk);
+        disk,
+        warnings);
   }
 
   /**
@@ -349,7 +233,7 @@ public record NodeConfig(
           settings.get("force-new-cluster").isTrue(),
           settings.get("strict-reconfig-check").isTrue(),
           settings.get("pre-vote").isTrue(),
-          (int) settings.get("max-learners").number(0, 1_000));
+          (int) Math.max(0, Math.min(Integer.MAX_VALUE, settings.get("max-learners").number())));
     }
   }
 
@@ -379,13 +263,20 @@ public record NodeConfig(
       int leaseExpiryGuard,
       List<GuardedPrefix> guardedPrefixes) {
 
+    /** Members of all releases accept log entries of this size from each other. */
+    private static final int MAX_REQUEST_BYTES = 64 << 20;
+
+    private static final long MAX_QUOTA_BYTES = 1L << 50;
+    private static final long MAX_STREAMS = 4_294_967_295L;
+
     private static Limits read(Settings settings) {
       settings.get("snapshot-count").number(0, Long.MAX_VALUE); // checked, but without effect
+      long streams = settings.get("max-concurrent-streams").number(0, Long.MAX_VALUE);
       return new Limits(
-          settings.get("quota-backend-bytes").number(Long.MIN_VALUE, 1L << 50),
-          (int) settings.get("max-request-bytes").number(1, 64 << 20),
-          (int) settings.get("max-txn-ops").number(1, 1 << 20),
-          settings.get("max-concurrent-streams").number(1, 4_294_967_295L),
+          settings.get("quota-backend-bytes").capped(Long.MIN_VALUE, MAX_QUOTA_BYTES),
+          (int) settings.get("max-request-bytes").capped(1, MAX_REQUEST_BYTES),
+          settings.get("max-txn-ops").count(),
+          streams == 0 ? MAX_STREAMS : Math.min(streams, MAX_STREAMS),
           (int) settings.get("max-connections").number(1, 1 << 24),
           settings.get("max-held-log-bytes").number(0, 1L << 50),
           settings.get("snapshot-send-rate-bytes").number(1 << 20, 1L << 40),
@@ -437,9 +328,6 @@ public record NodeConfig(
     /** Etcd raises shorter intervals to this one. */
     private static final long MIN_PROGRESS_NOTIFY_NS = 100_000_000;
 
-    /** Etcd uses this interval when the setting is 0. */
-    private static final long DEFAULT_PROGRESS_NOTIFY_NS = 600_000_000_000L;
-
     private static Timing read(Settings settings) {
       long heartbeatMs = settings.get("heartbeat-interval").number(1, 10_000);
       Setting election = settings.get("election-timeout");
@@ -447,13 +335,9 @@ public record NodeConfig(
       if (electionTimeoutMs < 5 * heartbeatMs) {
         throw election.refuse("must be at least 5 times heartbeat-interval (" + heartbeatMs + ")");
       }
-      long progressNs = settings.get("watch-progress-notify-interval").durationNs();
+      long progressNs = settings.get("watch-progress-notify-interval").durationOrDefaultNs();
       return new Timing(
-          heartbeatMs,
-          electionTimeoutMs,
-          progressNs == 0
-              ? DEFAULT_PROGRESS_NOTIFY_NS
-              : Math.max(MIN_PROGRESS_NOTIFY_NS, progressNs));
+          heartbeatMs, electionTimeoutMs, Math.max(MIN_PROGRESS_NOTIFY_NS, progressNs));
     }
 
     /** The election timeout in nanoseconds. */
@@ -469,16 +353,15 @@ public record NodeConfig(
    */
   public record Compaction(CompactionMode mode, long retention) {
 
-    private static final long MAX_HOURS = 2_000_000;
+    /** The revision is sampled ten times in a period, which must leave the loop some rest. */
+    private static final long MIN_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static Compaction read(Settings settings) {
-      Setting mode = settings.get("auto-compaction-mode");
+      String mode = settings.get("auto-compaction-mode").oneOf(List.of("periodic", "revision"));
       Setting retention = settings.get("auto-compaction-retention");
-      return switch (mode.value()) {
-        case "periodic" -> of(CompactionMode.PERIODIC, readPeriodNs(retention));
-        case "revision" -> of(CompactionMode.REVISION, readRevisions(retention));
-        default -> throw mode.refuse("must be periodic or revision");
-      };
+      return mode.equals("periodic")
+          ? of(CompactionMode.PERIODIC, readPeriodNs(retention))
+          : of(CompactionMode.REVISION, readRevisions(retention));
     }
 
     private static Compaction of(CompactionMode mode, long retention) {
@@ -487,28 +370,38 @@ public record NodeConfig(
 
     /** A number without a unit means hours. */
     private static long readPeriodNs(Setting setting) {
-      Long ns;
-      if (isWholeNumber(setting.value())) {
-        long hours = Long.parseLong(setting.value());
-        ns = hours > MAX_HOURS ? null : (Long) TimeUnit.HOURS.toNanos(hours);
-      } else {
-        ns = GoDuration.parse(setting.value());
-      }
-      if (ns == null || ns < 0) {
+      Long hours = count(setting);
+      Long ns =
+          hours == null ? GoDuration.parse(setting.text()) : (Long) TimeUnit.HOURS.toNanos(hours);
+      if (ns == null) {
         throw setting.refuse("must be hours or a duration such as 10m, not negative");
       }
-      return ns;
+      if (ns < 0) {
+        setting.warn("is negative; nothing is compacted");
+      } else if (ns > 0 && ns < MIN_PERIOD_NS) {
+        setting.warn("raised to the minimum of 10ms");
+      }
+      return ns <= 0 ? 0 : Math.max(MIN_PERIOD_NS, Math.min(ns, Setting.MAX_DURATION_NS));
     }
 
     private static long readRevisions(Setting setting) {
-      if (!isWholeNumber(setting.value())) {
+      Long revisions = count(setting);
+      if (revisions != null) {
+        return revisions;
+      }
+      // etcd keeps as many revisions as the duration has nanoseconds: all of them.
+      if (GoDuration.parse(setting.text()) == null) {
         throw setting.refuse("must be a number of revisions, not negative");
       }
-      return Long.parseLong(setting.value());
+      setting.warn(
+          "is no number of revisions, as auto-compaction-mode needs; nothing is compacted");
+      return 0;
     }
 
-    private static boolean isWholeNumber(String text) {
-      return text.matches("[0-9]{1,18}");
+    /** Returns a number of 0 or more, or null. In this setting etcd reads 010 as ten. */
+    private static @Nullable Long count(Setting setting) {
+      Long number = Spellings.wholeNumber(setting.text().replaceFirst("^\\+?0+(?=[0-9])", ""));
+      return number == null || number < 0 ? null : number;
     }
   }
 
@@ -533,18 +426,26 @@ public record NodeConfig(
   public record Http(boolean gateway, Set<String> origins, Set<String> hosts) {
 
     private static Http read(Settings settings) {
-      Setting origins = settings.get("cors");
-      Set<String> allowed = Set.copyOf(origins.list());
-      for (String origin : allowed) {
-        if (!origin.matches("\\*|https?://[^/?#@\\s]+")) {
-          throw origins.refuse("must be * or web sites such as https://console.example:8443");
-        }
-      }
       Set<String> hosts = Set.copyOf(settings.get("host-whitelist").list());
       return new Http(
           settings.get("enable-grpc-gateway").isTrue(),
-          allowed,
+          readOrigins(settings.get("cors")),
           hosts.isEmpty() ? Set.of("*") : hosts);
+    }
+
+    private static Set<String> readOrigins(Setting setting) {
+      Set<String> origins = new HashSet<>();
+      for (String text : setting.list()) {
+        String origin = UrlSettings.origin(setting, text);
+        if (origin.matches("\\*|https?://[^/?#@\\s]+")) {
+          origins.add(origin);
+        } else if (origin.matches("unixs?:.*")) {
+          setting.warn("a Unix socket is no web site, and is ignored");
+        } else {
+          throw setting.refuse("must be * or web sites such as https://console.example:8443");
+        }
+      }
+      return Set.copyOf(origins);
     }
   }
 
@@ -555,19 +456,7 @@ public record NodeConfig(
    * @param tokenTtlNs how long a simple token lives without being used
    * @param jwt settings of signed tokens; null for simple ones
    */
-  public record Auth(int bcryptCost, long tokenTtlNs, @Nullable Jwt jwt) {
-
-    /** Etcd uses this number when the setting is 0. */
-    private static final long DEFAULT_TTL_SECONDS = 300;
-
-    private static Auth read(Settings settings) {
-      long ttlSeconds = settings.get("auth-token-ttl").number(0, 4_294_967_295L);
-      return new Auth(
-          (int) settings.get("bcrypt-cost").number(0, Integer.MAX_VALUE),
-          TimeUnit.SECONDS.toNanos(ttlSeconds == 0 ? DEFAULT_TTL_SECONDS : ttlSeconds),
-          Jwt.read(settings.get("auth-token")));
-    }
-  }
+  public record Auth(int bcryptCost, long tokenTtlNs, @Nullable Jwt jwt) {}
 
   /**
    * Signed tokens.
@@ -578,53 +467,7 @@ public record NodeConfig(
    * @param ttlNs how long a token is valid
    */
   public record Jwt(
-      String algorithm, @Nullable Path publicKey, @Nullable Path privateKey, long ttlNs) {
-
-    private static final List<String> ALGORITHMS =
-        Stream.concat(
-                Stream.of("RS", "PS", "ES", "HS")
-                    .flatMap(family -> Stream.of(family + 256, family + 384, family + 512)),
-                Stream.of("EdDSA"))
-            .toList();
-
-    private static final Set<String> OPTIONS = Set.of("sign-method", "pub-key", "priv-key", "ttl");
-
-    private static @Nullable Jwt read(Setting setting) {
-      String[] parts = setting.value().split(",", -1);
-      if (setting.value().equals("simple")) {
-        return null;
-      }
-      if (!parts[0].equals("jwt")) {
-        throw setting.refuse("must be simple, or jwt with options such as jwt,sign-method=RS256");
-      }
-      Map<String, String> options = new HashMap<>();
-      for (String part : List.of(parts).subList(1, parts.length)) {
-        String[] pair = part.split("=", -1);
-        if (pair.length != 2) {
-          throw setting.refuse("options of jwt must be name=value, comma separated");
-        }
-        if (!OPTIONS.contains(pair[0])) {
-          throw setting.refuse("jwt has no option " + pair[0] + Nearest.hint(pair[0], OPTIONS, ""));
-        }
-        if (options.put(pair[0], pair[1]) != null) {
-          throw setting.refuse("option " + pair[0] + " is given twice");
-        }
-      }
-      String algorithm = options.getOrDefault("sign-method", "");
-      if (!ALGORITHMS.contains(algorithm)) {
-        throw setting.refuse("sign-method must be one of " + String.join(", ", ALGORITHMS));
-      }
-      Long ttlNs = GoDuration.parse(options.getOrDefault("ttl", "5m"));
-      if (ttlNs == null || ttlNs < TimeUnit.SECONDS.toNanos(1)) {
-        throw setting.refuse("ttl must be a duration such as 5m, and at least 1s");
-      }
-      return new Jwt(
-          algorithm,
-          setting.path(options.getOrDefault("pub-key", "")),
-          setting.path(options.getOrDefault("priv-key", "")),
-          ttlNs);
-    }
-  }
+      String algorithm, @Nullable Path publicKey, @Nullable Path privateKey, long ttlNs) {}
 
   /**
    * Log output and metrics.
@@ -655,53 +498,6 @@ public record NodeConfig(
      * @param requestNs of a request, from arrival to answer
      * @param applyNs of applying one command, or of reading for one request
      */
-    public record Slow(long requestNs, long applyNs) {
-
-      private static Slow read(Settings settings) {
-        return new Slow(
-            orDefault(settings.get("warning-unary-request-duration")),
-            orDefault(settings.get("warning-apply-duration")));
-      }
-
-      /** As in etcd, 0 stands for the default. */
-      private static long orDefault(Setting setting) {
-        long ns = setting.durationNs();
-        return ns == 0
-            ? Check.present(GoDuration.parse(setting.flag().defaultValue()), "no duration")
-            : ns;
-      }
-    }
-
-    private static Logs read(Settings settings) {
-      settings.get("logger").oneOf(List.of("zap"));
-      String level =
-          settings
-              .get("log-level")
-              .oneOf(List.of("debug", "info", "warn", "error", "dpanic", "panic", "fatal"));
-      String format = settings.get("log-format").oneOf(List.of("json", "console"));
-      String metrics = settings.get("metrics").oneOf(List.of("basic", "extensive"));
-      Setting outputs = settings.get("log-outputs");
-      List<String> places = new ArrayList<>();
-      for (String place : outputs.value().split(",", -1)) {
-        switch (place) {
-          case "" -> throw outputs.refuse("must be default, stderr, stdout or file paths");
-          // systemd writes the standard error of a service to its journal.
-          case "default", "stderr", "systemd/journal" -> places.add("stderr");
-          // Under systemd these are sockets, which cannot be opened as files.
-          case "/dev/stderr" -> places.add("stderr");
-          case "/dev/stdout" -> places.add("stdout");
-          default -> places.add(place);
-        }
-      }
-      // Log4j has a single level above ERROR, where zap has three.
-      String known = Set.of("dpanic", "panic").contains(level) ? "fatal" : level;
-      return new Logs(
-          known.toUpperCase(Locale.ROOT),
-          format.equals("json"),
-          places.stream().distinct().toList(),
-          metrics.equals("extensive"),
-          Slow.read(settings),
-          LogRotation.read(settings, places));
-    }
+    public record Slow(long requestNs, long applyNs) {}
   }
 }

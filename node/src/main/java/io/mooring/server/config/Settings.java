@@ -5,8 +5,10 @@ import io.mooring.server.config.Setting.Source;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -24,8 +26,12 @@ public final class Settings {
 
   private final Map<String, Setting> byName = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+  private final @Nullable String systemCaFile;
 
-  private Settings() {}
+  private Settings(@Nullable String systemCaFile) {
+    this.systemCaFile = systemCaFile;
+  }
 
   /**
    * Resolves all layers.
@@ -35,13 +41,13 @@ public final class Settings {
    * @throws ConfigException when the file cannot be read, or a key or value is not acceptable
    */
   public static Settings resolve(Map<String, String> flags, Map<String, String> environment) {
-    Settings settings = new Settings();
+    Settings settings = new Settings(environment.get("SSL_CERT_FILE"));
     flags.forEach((name, value) -> settings.put(name, value, Source.FLAG, "flag --" + name));
     settings.addEnvironment(environment);
-    Setting file = settings.byName.get("config-file");
-    if (file != null && !file.value().isEmpty()) {
-      ConfigFile.read(Path.of(file.value()), settings.notes)
-          .forEach((name, value) -> settings.put(name, value, Source.FILE, file.value()));
+    Path file = settings.configFile();
+    if (file != null) {
+      ConfigFile.read(file, settings.notes::add, settings::warn)
+          .forEach((name, value) -> settings.put(name, value, Source.FILE, file.toString()));
     }
     settings.checkTreatment();
     return settings;
@@ -51,6 +57,11 @@ public final class Settings {
   public @Nullable Path configFile() {
     Setting file = get("config-file");
     return file.path(file.value());
+  }
+
+  /** The file that replaces the CAs of the machine, as it does for Go; null without one. */
+  @Nullable String systemCaFile() {
+    return systemCaFile;
   }
 
   /** Returns the effective setting of a flag. */
@@ -63,7 +74,7 @@ public final class Settings {
     if (flag == null) {
       throw new IllegalArgumentException("no flag " + name);
     }
-    return new Setting(flag, flag.defaultValue(), Source.DEFAULT, "default");
+    return new Setting(flag, flag.defaultValue(), Source.DEFAULT, "default", this::warn);
   }
 
   /** Returns whether a layer sets the flag, even to its default. */
@@ -74,6 +85,16 @@ public final class Settings {
   /** Notes for the log: values that have lost, flags without effect, unknown variables. */
   public List<String> notes() {
     return List.copyOf(notes);
+  }
+
+  /** Reports that the member starts, but not quite as the settings say. */
+  void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  /** The warnings about the settings that have been read. */
+  List<String> warnings() {
+    return List.copyOf(warnings);
   }
 
   private void addEnvironment(Map<String, String> environment) {
@@ -101,8 +122,16 @@ public final class Settings {
     if (flag == null) {
       throw new IllegalArgumentException("no flag " + name);
     }
-    @Nullable Setting winner = byName.putIfAbsent(name, new Setting(flag, value, source, origin));
-    if (winner != null) {
+    Setting setting = new Setting(flag, value, source, origin, this::warn);
+    @Nullable Setting winner = byName.putIfAbsent(name, setting);
+    if (winner == null) {
+      return;
+    }
+    if (winner.source() == source && !winner.value().equals(value)) {
+      // An image or a unit file may set the MOORING_ variable without the user's knowledge.
+      setting.warn(
+          "is ignored: " + winner.origin() + " sets " + ConfigException.quote(winner.printable()));
+    } else {
       notes.add(origin + " is shadowed by " + winner.origin() + " for " + name);
     }
   }

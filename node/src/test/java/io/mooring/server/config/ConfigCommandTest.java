@@ -77,6 +77,7 @@ class ConfigCommandTest {
         .as("write it again: ./mooring config sample > conf/all-settings.yml")
         .isEqualTo(sample);
     String all = ConfigTestKit.file(directory, sample.replaceAll("(?m)^#(?! )", ""));
-    assertThat(ConfigTestKit.read("--config-file", all)).isEqualTo(ConfigTestKit.read());
+    assertThat(ConfigTestKit.read("--config-file", all))
+        .isEqualTo(ConfigTestKit.read("--storage-engine=lmdb"));
   }
 }
