@@ -41,6 +41,10 @@ final class Backlog {
   private volatile long durableIndex;
   private boolean urgent;
   private boolean closing;
+
+  /** Whether the apply thread waits in {@link #awaitMerged}. */
+  private volatile boolean mergeAwaited;
+
   private @Nullable EngineException failure;
 
   /** Writes some commits; null if a thread of the engine does so. */
@@ -164,7 +168,7 @@ final class Backlog {
   private void awaitWork(long waitNs) {
     long startNs = System.nanoTime();
     boolean interrupted = false;
-    while (failure == null && !closing && !urgent && !batchReady()) {
+    while (failure == null && !closing && !urgent && !mergeAwaited && !batchReady()) {
       long nowNs = System.nanoTime();
       long leftNs = waitNs - (nowNs - startNs);
       if (!waiting.isEmpty()) {
@@ -230,6 +234,37 @@ final class Backlog {
         awaitWriter();
       }
       throwFailure();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits until all commits are written, and the overlay is within its limit. Apply thread. */
+  void awaitMerged() {
+    awaitWritten();
+    lock.lock();
+    try {
+      mergeAwaited = true;
+      while (failure == null && mergeAwaited) {
+        awaitWriter();
+      }
+      throwFailure();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether the writer must merge without waiting for commits. Writer thread. */
+  boolean mergeAwaited() {
+    return mergeAwaited;
+  }
+
+  /** The overlay is within its limit. Writer thread. */
+  void merged() {
+    lock.lock();
+    try {
+      mergeAwaited = false;
+      spaceFreed.signalAll();
     } finally {
       lock.unlock();
     }

@@ -53,6 +53,7 @@ public final class OrderedEngine implements MvccEngine {
   private final RowCache cache;
   private final Backlog backlog;
   private final StoreWriter writer;
+  private final long transactionBytes;
 
   private final AtomicInteger openSnapshots = new AtomicInteger();
   private final AtomicBoolean failed = new AtomicBoolean();
@@ -89,6 +90,13 @@ public final class OrderedEngine implements MvccEngine {
   private long coldReads;
   private long fastReadsInARow;
 
+  /**
+   * What commits had beyond {@link #transactionBytes}. The writer merges no more than that with a
+   * commit, and the rest only when it is idle. So a series of large commits would fill the heap if
+   * no batch ever waited for it.
+   */
+  private long excessBytes;
+
   private OrderedEngine(
       String name,
       EngineConfig config,
@@ -99,6 +107,7 @@ public final class OrderedEngine implements MvccEngine {
     this.name = name;
     this.config = config;
     this.store = store;
+    transactionBytes = profile.transactionBytes();
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
@@ -200,7 +209,13 @@ public final class OrderedEngine implements MvccEngine {
     if (batch != null) {
       throw new IllegalStateException("the last batch is neither committed nor discarded");
     }
-    trim(Math.max(TRIM_ROWS, lastBatchRows * 2));
+    if (excessBytes > config.maxBacklogBytes()) {
+      backlog.awaitMerged();
+      trim(Integer.MAX_VALUE);
+      excessBytes = 0;
+    } else {
+      trim(Math.max(TRIM_ROWS, lastBatchRows * 2));
+    }
     OrderedBatch begun = new OrderedBatch(this, heap, writtenBytes, applyCodec);
     batch = begun;
     return begun;
@@ -222,6 +237,7 @@ public final class OrderedEngine implements MvccEngine {
     writtenBytes = committed.writtenBytes();
     Backlog.PendingCommit pending = committed.pending(++sequence, next.state());
     lastBatchRows = pending.rows();
+    excessBytes += Math.max(0, pending.heapBytes() - transactionBytes);
     writerOverlay = next.overlay();
     if (pending.seeds().length == 0) {
       heap = next;

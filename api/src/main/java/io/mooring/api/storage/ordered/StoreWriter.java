@@ -139,7 +139,8 @@ final class StoreWriter {
     taken.clear();
     boolean flushSoon = backlog.take(transactionRows, profile.transactionBytes(), waitNs, taken);
     idle = taken.isEmpty() && (idle || waitNs > 0);
-    boolean catchUp = idle && merger.hasUnmerged();
+    boolean awaited = backlog.mergeAwaited();
+    boolean catchUp = (idle && merger.hasUnmerged()) || (awaited && isOverlayFull());
     if (compactor.phase() == Compactor.Phase.IDLE) {
       long target = compactTarget();
       if (target > meta.historyFrom) {
@@ -155,6 +156,9 @@ final class StoreWriter {
     if (!taken.isEmpty() || compacting || catchUp) {
       transaction(compacting, catchUp);
     }
+    if (awaited && !isOverlayFull()) {
+      backlog.merged();
+    }
     if (flushSoon && sequence > flushedSequence) {
       flushedSequence = sequence;
       store.startFlush();
@@ -166,6 +170,10 @@ final class StoreWriter {
       return idle ? 0 : IDLE_NS;
     }
     return meta.compactRevision > meta.historyFrom ? PIN_WAIT_NS : Long.MAX_VALUE;
+  }
+
+  private boolean isOverlayFull() {
+    return merger.unmergedBytes() > profile.overlayBytes();
   }
 
   /**

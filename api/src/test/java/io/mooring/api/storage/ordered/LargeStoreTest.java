@@ -9,6 +9,8 @@ import io.mooring.api.storage.WriteBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The engine with more data than fits into memory. */
 class LargeStoreTest {
@@ -55,6 +57,36 @@ class LargeStoreTest {
         }
         batch.commit(0, 0, 3, 3);
         assertThat(engine.writerOverlay().size()).isEqualTo(batchKeys);
+      }
+    }
+  }
+
+  /** One transaction of the writer merges only a part of each such commit. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSeriesOfLargeCommitsDoesNotFillTheHeap(boolean eager) {
+    int batchKeys = 3_000;
+    EngineConfig config =
+        new EngineConfig(
+            Path.of("large"),
+            cause -> {
+              throw cause;
+            },
+            new PinRegistry(),
+            1 << 20,
+            128 << 10,
+            1_000);
+    OrderedProfile profile = eager ? HeapHarness.eager() : HeapHarness.tiny();
+    try (OrderedEngine engine =
+        OrderedEngine.open("heap", config, profile, new HeapStore(new HeapStore.Disk(), true))) {
+      for (int commit = 1; commit <= 5; commit++) {
+        WriteBatch batch = engine.begin();
+        assertThat(engine.writerOverlay().size()).isLessThan(batchKeys / 10);
+        for (int i = 0; i < batchKeys; i++) {
+          batch.put(
+              new Revision(commit + 1, i), key(commit * batchKeys + i), commit + 1, 1, 0, PAYLOAD);
+        }
+        batch.commit(commit, 1, commit + 1, -1);
       }
     }
   }
