@@ -115,8 +115,20 @@ final class DeferredReplyWriter {
     WireBuffer prefix = new WireBuffer(OP_BYTES);
     prefix.delimited(field, response.size());
     out.delimited(TxnResponse.RESPONSES_FIELD_NUMBER, prefix.size() + response.size());
-    out.take(prefix);
-    out.take(response);
+    append(out, prefix);
+    append(out, response);
+  }
+
+  /**
+   * Copies a small buffer: its last chunk is mostly empty, and thousands of those would take far
+   * more memory than the budget counts.
+   */
+  private static void append(WireBuffer out, WireBuffer part) {
+    if (part.size() < WireBuffer.CHUNK_BYTES) {
+      part.chunks().forEach(out::bytes);
+    } else {
+      out.take(part);
+    }
   }
 
   /** Reads one operation's key-values and appends them, with the counts that follow them. */

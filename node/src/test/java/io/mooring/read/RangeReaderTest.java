@@ -5,18 +5,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.base.WireBuffer;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.sim.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import org.junit.jupiter.api.Test;
@@ -70,25 +75,10 @@ class RangeReaderTest {
   /** All three are requested at once, and share a task until the first one turns out to be long. */
   @Test
   void aLongRangeDoesNotHoldUpTheReadsBesideIt(@TempDir Path directory) throws Exception {
-    try (MvccEngine engine =
-        new MemoryEngineProvider()
-            .open(
-                EngineConfig.of(
-                    directory,
-                    cause -> {
-                      throw cause;
-                    },
-                    pins))) {
+    try (MvccEngine engine = open(directory)) {
       fill(engine);
       View view = onDisk(engine);
-      RangeReader reader =
-          new RangeReader(
-              scheduler.loop("client"),
-              tasks::add,
-              new ReplyBudget(1 << 20),
-              new HeaderWriter(1, 2, () -> 1),
-              () -> view,
-              pins);
+      RangeReader reader = reader(view);
       Future<ReplyBuffer> all = reader.read(range("k", "l"), 0, view, Long.MAX_VALUE);
       Future<ReplyBuffer> few = reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE);
       Future<ReplyBuffer> one = reader.read(range("k0010", ""), 0, view, Long.MAX_VALUE);
@@ -107,5 +97,52 @@ class RangeReaderTest {
       assertThat(count(one)).isEqualTo(1);
       assertThat(tasks).isEmpty();
     }
+  }
+
+  /** The budget counts the size of a reply, so that must be near the memory that it takes. */
+  @Test
+  void theReplyToManySmallRangesTakesLittleMemory(@TempDir Path directory) throws Exception {
+    try (MvccEngine engine = open(directory)) {
+      fill(engine);
+      View view = onDisk(engine);
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (int i = 0; i < 128; i++) {
+        RangeRequest.Builder range =
+            RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k0000"))
+                .setRangeEnd(ByteString.copyFromUtf8("k0100"));
+        txn.addSuccess(RequestOp.newBuilder().setRequestRange(range));
+      }
+      Future<ReplyBuffer> reply = reader(view).read(txn.build(), view, Long.MAX_VALUE);
+      tasks.remove().run();
+      scheduler.runReady();
+      WireBuffer bytes = reply.result().bytes();
+      assertThat(TxnResponse.parseFrom(bytes.toByteArray()).getResponsesList())
+          .hasSize(128)
+          .allMatch(response -> response.getResponseRange().getKvsCount() == 100);
+      assertThat(bytes.chunks().stream().mapToLong(ByteBuffer::capacity).sum())
+          .isLessThan(2L * WireBuffer.CHUNK_BYTES);
+    }
+  }
+
+  private MvccEngine open(Path directory) {
+    return new MemoryEngineProvider()
+        .open(
+            EngineConfig.of(
+                directory,
+                cause -> {
+                  throw cause;
+                },
+                pins));
+  }
+
+  private RangeReader reader(View view) {
+    return new RangeReader(
+        scheduler.loop("client"),
+        tasks::add,
+        new ReplyBudget(1 << 20),
+        new HeaderWriter(1, 2, () -> 1),
+        () -> view,
+        pins);
   }
 }
