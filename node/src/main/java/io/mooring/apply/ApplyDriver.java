@@ -67,7 +67,10 @@ public final class ApplyDriver implements Applier {
   /** Maximum number of entries in one engine commit; larger ones would delay their replies. */
   static final int MAX_COMMIT_ENTRIES = 4_096;
 
-  /** Entry bytes after which a batch is committed. */
+  /**
+   * Bytes after which a batch is committed: those of its entries and replies, or those of its
+   * changes. A small entry may have much of both.
+   */
   static final long MAX_COMMIT_BYTES = 8L << 20;
 
   /**
@@ -375,7 +378,8 @@ public final class ApplyDriver implements Applier {
         held.add(() -> receive(List.of(rest)));
         return;
       }
-      if (batchEntries >= MAX_COMMIT_ENTRIES || batchBytes >= MAX_COMMIT_BYTES) {
+      if (batchEntries >= MAX_COMMIT_ENTRIES
+          || Math.max(batchBytes, effects.changeBytes()) >= MAX_COMMIT_BYTES) {
         commit();
       }
     }
@@ -429,6 +433,7 @@ public final class ApplyDriver implements Applier {
     long beganNs = loop.nowNs();
     Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
+    batchBytes += budget.spentBytes();
     meter.applied(command.getBodyCase(), outcome.refusal() == null, tookNs);
     if (tookNs > slowNs) {
       meter.appliedSlowly();

@@ -1,7 +1,9 @@
 package io.mooring.apply;
 
 import io.mooring.api.internalpb.IssueToken;
+import io.mooring.base.Limits;
 import io.mooring.machine.Effects;
+import io.mooring.machine.mvcc.RevisionCost;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class EffectsRecorder implements Effects {
 
   /** Bytes of previous values after which a batch collects no more of them. */
-  static final long MAX_PREVIOUS_BYTES = 16 << 20;
+  static final long MAX_PREVIOUS_BYTES = Limits.smaller(16 << 20, 32);
 
   private List<RevisionEvents> revisions = new ArrayList<>();
   private List<ChangeEvent> current = new ArrayList<>();
@@ -22,6 +24,7 @@ final class EffectsRecorder implements Effects {
   private List<LeaseDelta.Change> leaseChanges = new ArrayList<>();
   private boolean wantsPrevious;
   private long previousBytes;
+  private long changeBytes;
   private volatile TokenSink tokens = (index, token, authRevision) -> {};
 
   /**
@@ -32,7 +35,13 @@ final class EffectsRecorder implements Effects {
   void begin(boolean withPrevious) {
     wantsPrevious = withPrevious;
     previousBytes = 0;
+    changeBytes = 0;
     currentRevision = 0;
+  }
+
+  /** Returns the estimated heap of the batch's rows in the engine. */
+  long changeBytes() {
+    return changeBytes;
   }
 
   /** Returns the events of the batch by revision, and forgets them. */
@@ -69,12 +78,14 @@ final class EffectsRecorder implements Effects {
       byte @Nullable [] previous,
       boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.put(key, payload, previous, previousKnown));
+    changeBytes += RevisionCost.CHANGE_BYTES + key.length + payload.length;
     countPrevious(previous);
   }
 
   @Override
   public void delete(long revision, byte[] key, byte @Nullable [] previous, boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.delete(key, previous, previousKnown));
+    changeBytes += RevisionCost.CHANGE_BYTES + key.length;
     countPrevious(previous);
   }
 

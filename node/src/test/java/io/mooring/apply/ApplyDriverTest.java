@@ -6,6 +6,7 @@ import static io.mooring.machine.Commands.grant;
 import static io.mooring.machine.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.AddMember;
 import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.Command;
@@ -363,5 +364,29 @@ class ApplyDriverTest {
     public boolean wantsPrevKv() {
       return wantsPrevKv;
     }
+  }
+
+  @Test
+  void smallEntriesWithLargeChangesOrRepliesAreCommittedInSeveralBatches() {
+    int values = 24;
+    for (int i = 0; i < values; i++) {
+      fixture.add(put("k" + i, new byte[1 << 20], 0));
+    }
+    fixture.run();
+    long expectedBatches = ((long) values << 20) / ApplyDriver.MAX_COMMIT_BYTES;
+    fixture.applied.clear();
+    for (int i = 0; i < values; i++) {
+      PutRequest.Builder again = put("k" + i, "").getPut().toBuilder().setIgnoreValue(true);
+      fixture.add(Command.newBuilder().setPut(again).build());
+    }
+    fixture.run();
+    assertThat(fixture.applied).hasSize((int) expectedBatches);
+    fixture.applied.clear();
+    for (int i = 0; i < values; i++) {
+      PutRequest.Builder emptied = put("k" + i, "").getPut().toBuilder().setPrevKv(true);
+      fixture.add(Command.newBuilder().setPut(emptied).build());
+    }
+    fixture.run();
+    assertThat(fixture.applied).hasSize((int) expectedBatches);
   }
 }

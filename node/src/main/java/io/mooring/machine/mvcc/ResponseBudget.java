@@ -19,12 +19,14 @@ public final class ResponseBudget {
 
   private final boolean wanted;
   private final boolean bounded;
+  private final long bytes;
   private int keysLeft;
   private long bytesLeft;
 
   private ResponseBudget(boolean wanted, boolean bounded, int keys, long bytes) {
     this.wanted = wanted;
     this.bounded = bounded;
+    this.bytes = bytes;
     keysLeft = keys;
     bytesLeft = bytes;
   }
@@ -55,7 +57,12 @@ public final class ResponseBudget {
    * Returns the budget of a command that returns at most one value, which is always read at once.
    */
   public ResponseBudget forOneValue() {
-    return wanted ? unlimited() : this;
+    return wanted && !available() ? unlimited() : this;
+  }
+
+  /** Returns the bytes of the key-values that were read for the reply; 0 without limits. */
+  public long spentBytes() {
+    return bytes - bytesLeft;
   }
 
   /** Returns whether a caller waits for the reply. */
@@ -69,10 +76,10 @@ public final class ResponseBudget {
   }
 
   /** Spends budget for one key-value. */
-  void take(long bytes) {
+  void take(long keyValueBytes) {
     if (bounded) {
       keysLeft--;
-      bytesLeft -= bytes;
+      bytesLeft -= keyValueBytes;
     }
   }
 
