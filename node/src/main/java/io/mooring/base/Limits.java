@@ -255,6 +255,12 @@ public final class Limits {
   public static final int UNCOMMITTED_BYTES_HEAP_PART = 16;
 
   /**
+   * Heap for the changes of one revision, about 200 bytes for each deleted key. A larger delete,
+   * revocation or transaction is refused, and so is a further key for a lease that is close to it.
+   */
+  public static final int REVISION_BYTES_HEAP_PART = 3;
+
+  /**
    * Minimum number of keys for a delete, a transaction or the end of a lease to run in the
    * background. Smaller ones are left to the apply thread.
    */

@@ -265,7 +265,7 @@ public final class Machine {
         auth.table(),
         Caller.of(command),
         Access.of(command),
-        leaseId -> LeaseRows.attachedKeys(batch, leaseId));
+        (leaseId, test) -> LeaseRows.allAttached(batch, leaseId, test));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.mooring.read;
 
+import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.error.EtcdError;
@@ -34,19 +35,31 @@ public final class LeaseReader {
   }
 
   /**
-   * Reads the keys that are attached to a lease.
+   * Appends the keys of a lease to a {@code LeaseTimeToLiveResponse}: in key order, as of the view
+   * or a little later.
    *
-   * @return the keys in key order, as of the view or a little later
+   * @param reply has all other fields; is closed here on failure
+   * @return the same reply; fails if it exceeds its budget
    */
-  public Future<List<byte[]>> keys(View view, long leaseId) {
-    return readers.submit(
-        loop,
-        () -> {
-          try (Snapshot snapshot = view.engine().snapshot()) {
-            return LeaseRows.attachedKeys(snapshot, leaseId);
-          }
-        },
-        EtcdError.TOO_MANY_REQUESTS);
+  public Future<ReplyBuffer> appendKeys(View view, long leaseId, ReplyBuffer reply) {
+    return readers
+        .submit(
+            loop,
+            () -> {
+              try (Snapshot snapshot = view.engine().snapshot()) {
+                if (!LeaseRows.allAttached(snapshot, leaseId, key -> append(reply, key))) {
+                  throw ReplyBudget.REFUSAL.exception();
+                }
+                return reply;
+              }
+            },
+            EtcdError.TOO_MANY_REQUESTS)
+        .onFailure(cause -> reply.close());
+  }
+
+  private static boolean append(ReplyBuffer reply, byte[] key) {
+    reply.bytes().bytesField(LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER, key);
+    return reply.reserve();
   }
 
   /**
@@ -92,7 +105,7 @@ public final class LeaseReader {
         loop,
         () -> {
           try (Snapshot snapshot = view.engine().snapshot()) {
-            return work.apply(leaseId -> LeaseRows.attachedKeys(snapshot, leaseId));
+            return work.apply((leaseId, test) -> LeaseRows.allAttached(snapshot, leaseId, test));
           }
         },
         EtcdError.TOO_MANY_REQUESTS);

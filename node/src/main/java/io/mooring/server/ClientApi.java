@@ -42,6 +42,7 @@ import io.mooring.service.ClusterService;
 import io.mooring.service.DebugVariables;
 import io.mooring.service.ElectionService;
 import io.mooring.service.HealthService;
+import io.mooring.service.HeapGuard;
 import io.mooring.service.KeyQueue;
 import io.mooring.service.KvService;
 import io.mooring.service.LeaderRouter;
@@ -94,6 +95,7 @@ final class ClientApi {
   private final Readers readers;
   private final HeaderWriter headers;
   private final StoreScans scans;
+  private final HeapGuard.Shared revisions;
   private final ReplyBudget budget = ReplyBudget.ofHeap();
   private final WatcherMemory watcherMemory = WatcherMemory.ofHeap();
   private final ResponseMemory watchResponses = ResponseMemory.ofHeap();
@@ -132,6 +134,7 @@ final class ClientApi {
             timing.electionTimeoutNs());
     this.logins = logins;
     this.readers = readers;
+    this.revisions = HeapGuard.Shared.ofHeap(readers);
     this.headers =
         new HeaderWriter(member.clusterId(), member.memberId(), () -> consensus.status().term());
     this.scans = new StoreScans(readers, pins, core.storage().temporaryFiles());
@@ -239,7 +242,8 @@ final class ClientApi {
   }
 
   private Proposer proposer(AccessControl access) {
-    return new Proposer(consensus, access, headers, limits, serviceStats, budget);
+    HeapGuard heap = new HeapGuard(revisions, new Random(new SecureRandom().nextLong()));
+    return new Proposer(consensus, access, headers, limits, serviceStats, budget, heap);
   }
 
   /** Builds the service for requests that another member forwards to this one as leader. */

@@ -1,6 +1,5 @@
 package io.mooring.service;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
@@ -151,12 +150,10 @@ public final class LeaseService {
     }
     return access
         .authorize(context, view, () -> Access.readingKeysOf(List.of(id)))
-        .compose(allowed -> reader.keys(view, id))
         .compose(
-            keys -> {
-              keys.forEach(key -> response.addKeys(ByteString.copyFrom(key)));
-              return reply(response.build(), view);
-            });
+            allowed ->
+                reader.appendKeys(
+                    view, id, proposer.beginReply(response.build(), view.revision())));
   }
 
   private Future<ReplyBuffer> reply(MessageLite response, View view) {

@@ -35,6 +35,18 @@ public final class Proposer {
   private final ServiceLimits limits;
   private final ServiceStats stats;
   private final ReplyBudget budget;
+  private final @Nullable HeapGuard heap;
+
+  /** Creates a proposer of commands whose revisions are known to be small. */
+  public Proposer(
+      Consensus consensus,
+      AccessControl access,
+      HeaderWriter headers,
+      ServiceLimits limits,
+      ServiceStats stats,
+      ReplyBudget budget) {
+    this(consensus, access, headers, limits, stats, budget, null);
+  }
 
   /** Creates the proposer of a client loop; the budget and the stats are shared by all loops. */
   public Proposer(
@@ -43,7 +55,9 @@ public final class Proposer {
       HeaderWriter headers,
       ServiceLimits limits,
       ServiceStats stats,
-      ReplyBudget budget) {
+      ReplyBudget budget,
+      @Nullable HeapGuard heap) {
+    this.heap = heap;
     this.consensus = consensus;
     this.access = access;
     this.headers = headers;
@@ -88,6 +102,12 @@ public final class Proposer {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
+    Future<Boolean> fits =
+        heap == null ? null : heap.check(context.loop(), consensus.view(), built);
+    return fits == null ? begin(context, built) : fits.compose(yes -> begin(context, built));
+  }
+
+  private Future<Outcome> begin(CallContext context, Command built) {
     stats.proposalsBegun.increment();
     Write write = new Write(context, built);
     return consensus.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
@@ -169,6 +189,11 @@ public final class Proposer {
       throw ReplyBudget.WRITTEN.exception();
     }
     return reply;
+  }
+
+  /** Encodes the first fields of the response to a read; nothing is reserved for it yet. */
+  ReplyBuffer beginReply(MessageLite response, long revision) {
+    return ReplyBuffer.toRead(headers.encode(response, revision), budget);
   }
 
   /**

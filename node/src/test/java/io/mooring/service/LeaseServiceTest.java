@@ -14,9 +14,13 @@ import io.mooring.api.testing.Covers;
 import io.mooring.http.MemberFixture;
 import io.mooring.it.RawClient;
 import io.mooring.it.Users;
+import io.mooring.machine.Commands;
+import io.mooring.read.ReplyBudget;
 import io.vertx.core.Future;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +66,32 @@ class LeaseServiceTest {
                   request,
                   LeaseTimeToLiveResponse.getDefaultInstance());
       assertThat(reply.status().getDescription()).isEqualTo("etcdserver: permission denied");
+    }
+  }
+
+  @Test
+  void theKeysOfALeaseCountTowardsTheReplyBudget(@TempDir Path directory) throws Exception {
+    try (MemberFixture member = new MemberFixture(directory, ServiceLimits.DEFAULT, 100_000);
+        RawClient client = new RawClient(member.wire.port())) {
+      member.apply(Commands.grant(7, 60).toBuilder());
+      member.consensus.leader(0x20);
+      member.peers.remainingNs = () -> Future.succeededFuture(TimeUnit.SECONDS.toNanos(9));
+      LeaseTimeToLiveRequest request =
+          LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build();
+      Supplier<RawClient.Reply<LeaseTimeToLiveResponse>> ask =
+          () ->
+              client.call(
+                  "etcdserverpb.Lease/LeaseTimeToLive",
+                  request,
+                  LeaseTimeToLiveResponse.getDefaultInstance());
+      List<String> keys = List.of("a".repeat(40_000), "b".repeat(40_000));
+      keys.forEach(key -> member.apply(Commands.put(key, new byte[0], 7).toBuilder()));
+      LeaseTimeToLiveResponse response = ask.get().value();
+      assertThat(response.getKeysList()).map(ByteString::toStringUtf8).isEqualTo(keys);
+      assertThat(response.getGrantedTTL()).isEqualTo(60);
+      member.apply(Commands.put("c".repeat(40_000), new byte[0], 7).toBuilder());
+      assertThat(ask.get().status().getDescription()).isEqualTo(ReplyBudget.REFUSAL.text());
+      MemberFixture.await(() -> member.budget.inFlight() == 0);
     }
   }
 }

@@ -3,8 +3,8 @@ package io.mooring.machine.auth;
 import io.mooring.error.EtcdError;
 import io.mooring.error.WireError;
 import io.mooring.machine.mvcc.KeyRange;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,8 @@ public final class Authorizer {
   /** Finds the keys that are attached to a lease. */
   @FunctionalInterface
   public interface LeaseKeys {
-    /** Returns the keys of a lease; none if it does not exist. */
-    List<byte[]> of(long leaseId);
+    /** Tests the keys of a lease until one fails; there are none if it does not exist. */
+    boolean allMatch(long leaseId, Predicate<byte[]> test);
   }
 
   /** Returns whether a caller may do everything, so that no keys of leases matter. */
@@ -33,7 +33,7 @@ public final class Authorizer {
 
   /** Returns why an access without leases is denied, or null. */
   public static @Nullable WireError check(AuthTable auth, Caller caller, Access access) {
-    return check(auth, caller, access, leaseId -> List.of());
+    return check(auth, caller, access, (leaseId, test) -> true);
   }
 
   /**
@@ -79,38 +79,50 @@ public final class Authorizer {
     if (user.isEmpty()) {
       return EtcdError.USER_EMPTY;
     }
-    boolean root = auth.isRoot(user);
-    List<KeyRange> reads = access.reads();
-    List<KeyRange> writes = access.writes();
-    if (!root) {
-      reads = withKeysOf(access.leasesRead(), reads, leaseKeys);
-      writes = withKeysOf(access.leasesWritten(), writes, leaseKeys);
-    }
-    if (reads.isEmpty() && writes.isEmpty()) {
+    KeyCheck keys = new KeyCheck(auth, user);
+    boolean allowed = auth.isRoot(user) || keys.permits(access, leaseKeys);
+    if (access.reads().isEmpty() && access.writes().isEmpty() && !keys.foundAttached) {
       return null; // leases without keys
     }
     // The caller was authenticated with an earlier state, in which its rights may have been others.
     if (Long.compareUnsigned(caller.authRevision(), auth.revision()) < 0) {
       return EtcdError.OLD_AUTH_REVISION;
     }
-    boolean allowed =
-        root
-            || (reads.stream().allMatch(range -> auth.mayRead(user, range))
-                && writes.stream().allMatch(range -> auth.mayWrite(user, range)));
     return allowed ? null : EtcdError.PERMISSION_DENIED;
   }
 
-  private static List<KeyRange> withKeysOf(
-      List<Long> leaseIds, List<KeyRange> ranges, LeaseKeys leaseKeys) {
-    if (leaseIds.isEmpty()) {
-      return ranges;
+  /** Checks the keys of an access one by one, since a lease may have millions. */
+  private static final class KeyCheck {
+    private final AuthTable auth;
+    private final String user;
+    private boolean foundAttached;
+
+    KeyCheck(AuthTable auth, String user) {
+      this.auth = auth;
+      this.user = user;
     }
-    List<KeyRange> all = new ArrayList<>(ranges);
-    for (long leaseId : leaseIds) {
-      for (byte[] key : leaseKeys.of(leaseId)) {
-        all.add(new KeyRange(key, null, true));
+
+    boolean permits(Access access, LeaseKeys leaseKeys) {
+      Predicate<KeyRange> mayRead = range -> auth.mayRead(user, range);
+      Predicate<KeyRange> mayWrite = range -> auth.mayWrite(user, range);
+      return access.reads().stream().allMatch(mayRead)
+          && access.writes().stream().allMatch(mayWrite)
+          && permits(access.leasesRead(), leaseKeys, mayRead)
+          && permits(access.leasesWritten(), leaseKeys, mayWrite);
+    }
+
+    private boolean permits(List<Long> leaseIds, LeaseKeys leaseKeys, Predicate<KeyRange> may) {
+      Predicate<byte[]> test =
+          key -> {
+            foundAttached = true;
+            return may.test(new KeyRange(key, null, true));
+          };
+      for (long leaseId : leaseIds) {
+        if (!leaseKeys.allMatch(leaseId, test)) {
+          return false;
+        }
       }
+      return true;
     }
-    return all;
   }
 }

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +88,18 @@ public final class LeaseRows {
       }
     }
     return keys;
+  }
+
+  /** Tests the keys attached to a lease in key order, until one fails; keeps none of them. */
+  public static boolean allAttached(VersionReader reader, long leaseId, Predicate<byte[]> test) {
+    try (TableCursor rows = attachments(reader, leaseId, NOTHING, null)) {
+      while (rows.next()) {
+        if (!test.test(attachedKey(rows.key()))) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   /** Opens the attachments of a lease for a range of user keys; its end is null if it has none. */

@@ -26,6 +26,19 @@ public final class KeyRangeSet {
 
   /** Returns the union of ranges, none of which is empty. Takes O(n log n). */
   public static KeyRangeSet of(Collection<KeyRange> ranges) {
+    List<KeyRange> disjoint = disjoint(ranges);
+    ByteBuffer[] froms = new ByteBuffer[disjoint.size()];
+    @Nullable ByteBuffer[] tos = new @Nullable ByteBuffer[disjoint.size()];
+    for (int i = 0; i < froms.length; i++) {
+      froms[i] = ByteBuffer.wrap(disjoint.get(i).from());
+      byte[] to = disjoint.get(i).to();
+      tos[i] = to == null ? null : ByteBuffer.wrap(to);
+    }
+    return new KeyRangeSet(froms, tos);
+  }
+
+  /** Returns the same union as ascending ranges that do not touch, none of them a single key. */
+  public static List<KeyRange> disjoint(Collection<KeyRange> ranges) {
     List<KeyRange> sorted = new ArrayList<>(ranges);
     sorted.sort((a, b) -> Arrays.compareUnsigned(a.from(), b.from()));
     List<KeyRange> disjoint = new ArrayList<>();
@@ -38,14 +51,7 @@ public final class KeyRangeSet {
         disjoint.set(disjoint.size() - 1, new KeyRange(last.from(), range.to(), false));
       }
     }
-    ByteBuffer[] froms = new ByteBuffer[disjoint.size()];
-    @Nullable ByteBuffer[] tos = new @Nullable ByteBuffer[disjoint.size()];
-    for (int i = 0; i < froms.length; i++) {
-      froms[i] = ByteBuffer.wrap(disjoint.get(i).from());
-      byte[] to = disjoint.get(i).to();
-      tos[i] = to == null ? null : ByteBuffer.wrap(to);
-    }
-    return new KeyRangeSet(froms, tos);
+    return disjoint;
   }
 
   private static KeyRange withEnd(KeyRange range) {

@@ -1,0 +1,191 @@
+package io.mooring.service;
+
+import static io.mooring.machine.Commands.deletePrefix;
+import static io.mooring.machine.Commands.grant;
+import static io.mooring.machine.Commands.put;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.WriteBatch;
+import io.mooring.api.storage.ordered.HeapStore;
+import io.mooring.api.storage.ordered.OrderedEngine;
+import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.error.EtcdException;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.Effects;
+import io.mooring.machine.Machine;
+import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.RevisionCost;
+import io.mooring.sim.SimScheduler;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Writes whose revision would not fit the heap are refused, and all others are not. */
+class HeapGuardTest {
+
+  private static final int KEY_BYTES = "a/0000".length();
+  private static final int LIMIT_KEYS = 2_000;
+  private static final long LIMIT_BYTES = LIMIT_KEYS * RevisionCost.ofDelete(KEY_BYTES, false);
+  private static final long LEASED_KEYS = LIMIT_BYTES / RevisionCost.ofDelete(KEY_BYTES, true);
+  private static final String ALLOWED = "";
+
+  private final SimScheduler scheduler = new SimScheduler(1);
+  private final Loop loop = scheduler.loop("client");
+  private final MvccEngine engine =
+      OrderedEngine.openWithoutThread(
+          "heap",
+          EngineConfig.of(
+              Path.of("guarded"),
+              cause -> {
+                throw cause;
+              },
+              new PinRegistry()),
+          OrderedProfile.eager(1 << 20),
+          new HeapStore(new HeapStore.Disk(), true));
+  private final Machine machine = Machine.restore(engine);
+  private int measurements;
+  private final HeapGuard guard =
+      new HeapGuard(new HeapGuard.Shared(LIMIT_BYTES, this::measure), new Random(1));
+
+  private boolean measure(Runnable task) {
+    measurements++;
+    task.run();
+    return true;
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void apply(Command command) {
+    WriteBatch batch = engine.begin();
+    machine.apply(
+        batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, ResponseBudget.unwanted());
+    machine.commit(batch);
+  }
+
+  private void fill(String prefix, int keys, int valueBytes, long leaseId) {
+    for (int i = 0; i < keys; i++) {
+      apply(put(key(prefix, i), new byte[valueBytes], leaseId));
+    }
+  }
+
+  private static String key(String prefix, int number) {
+    return "%s%04d".formatted(prefix, number);
+  }
+
+  /** Returns the text of the refusal, or {@link #ALLOWED}. */
+  private String check(Command command) {
+    Future<Boolean> fits = guard.check(loop, machine.view(engine), command);
+    scheduler.runReady();
+    return fits == null || fits.succeeded()
+        ? ALLOWED
+        : ((EtcdException) fits.cause()).error().text();
+  }
+
+  private static Command txn(TxnRequest.Builder txn) {
+    return Command.newBuilder().setTxn(txn).build();
+  }
+
+  private static RequestOp.Builder deleting(String prefix) {
+    return RequestOp.newBuilder().setRequestDeleteRange(deletePrefix(prefix).getDeleteRange());
+  }
+
+  private static Command revoke(long leaseId) {
+    return Command.newBuilder()
+        .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(leaseId))
+        .build();
+  }
+
+  @Test
+  void aSmallStoreIsNeverMeasured() {
+    apply(grant(7, 60));
+    fill("a/", 100, 10, 7);
+    assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+    assertThat(check(revoke(7))).isEqualTo(ALLOWED);
+    assertThat(measurements).isZero();
+  }
+
+  @Test
+  void aDeleteAboveTheLimitIsRefusedWithTheNumberOfKeysThatFit() {
+    fill("a/", LIMIT_KEYS, 10, 0);
+    assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+    apply(put("a/more", ""));
+    assertThat(check(deletePrefix("a/")))
+        .contains("too many keys", "at most " + LIMIT_KEYS + " keys", "-Xmx");
+    assertThat(check(deletePrefix("a/0"))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  void theRangesOfATransactionCountTogetherAndEachKeyOnce() {
+    fill("a/", LIMIT_KEYS * 2 / 3, 10, 0);
+    fill("b/", LIMIT_KEYS * 2 / 3, 10, 0);
+    TxnRequest.Builder twice =
+        TxnRequest.newBuilder().addSuccess(deleting("a/")).addSuccess(deleting("a"));
+    assertThat(check(txn(twice))).isEqualTo(ALLOWED);
+    TxnRequest.Builder nested = TxnRequest.newBuilder().addFailure(deleting("b/"));
+    assertThat(check(txn(twice.addSuccess(RequestOp.newBuilder().setRequestTxn(nested)))))
+        .contains("too many keys");
+  }
+
+  @Test
+  void putsThatKeepTheirValuesCountWithThem() {
+    fill("a/", 4, (int) LIMIT_BYTES / 3, 0);
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 4; i++) {
+      ByteString key = ByteString.copyFromUtf8(key("a/", i));
+      txn.addSuccess(
+          RequestOp.newBuilder()
+              .setRequestPut(PutRequest.newBuilder().setKey(key).setIgnoreValue(true)));
+    }
+    assertThat(check(txn(txn))).contains("at most 2 keys");
+    assertThat(check(txn(txn.removeSuccess(0).removeSuccess(0)))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  void aLeaseAboveTheLimitIsRevokedAfterSomeOfItsKeysAreDeleted() {
+    apply(grant(7, 60));
+    fill("a/", (int) LEASED_KEYS + 1, 10, 7);
+    assertThat(check(revoke(7))).contains("delete the keys of the lease first");
+    apply(deletePrefix("a/00"));
+    assertThat(check(revoke(7))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  void aLeaseGetsNoMoreKeysThanItsExpiryCanDelete() {
+    apply(grant(7, 60));
+    apply(grant(8, 60));
+    int keys = 0;
+    for (; check(put(key("a/", keys), new byte[0], 7)).equals(ALLOWED); keys++) {
+      assertThat(keys).isLessThan((int) LEASED_KEYS);
+      apply(put(key("a/", keys), new byte[0], 7));
+    }
+    assertThat(keys).isGreaterThan((int) LEASED_KEYS * 3 / 4);
+    assertThat(measurements).as("most puts are not measured").isLessThan(keys / 10);
+    Command further = put("b", new byte[0], 7);
+    assertThat(check(further)).contains("lease 0000000000000007", "use another lease");
+    RequestOp.Builder inTxn = RequestOp.newBuilder().setRequestPut(further.getPut());
+    assertThat(check(txn(TxnRequest.newBuilder().addSuccess(inTxn)))).contains("another lease");
+    assertThat(check(put(key("a/", 0), new byte[1], 7))).as("an update").isEqualTo(ALLOWED);
+    assertThat(check(put("b", new byte[0], 8))).isEqualTo(ALLOWED);
+    assertThat(check(revoke(7))).isEqualTo(ALLOWED);
+
+    fill("c/", LIMIT_KEYS, 10, 0);
+    apply(deletePrefix("a/0"));
+    scheduler.advance(TimeUnit.SECONDS.toNanos(2));
+    assertThat(check(further)).isEqualTo(ALLOWED);
+  }
+}
