@@ -81,7 +81,7 @@ final class MembershipStore {
 
   /**
    * Stores the initial members of a new cluster. With force, these replace all members of an old
-   * one.
+   * one, even if that has removed them: their data may be all that is left of it.
    */
   void createCluster(WriteBatch batch, FoundCluster request) {
     Check.that(request.getMembersCount() > 0, "a cluster without members (R21)");
@@ -94,6 +94,9 @@ final class MembershipStore {
       }
     }
     for (Member initial : request.getMembersList()) {
+      if (members.wasRemoved(initial.getID())) {
+        members = members.readmit(initial.getID());
+      }
       Member known = members.get(initial.getID());
       Member.Builder member = (known == null ? initial : known).toBuilder();
       putMember(batch, member.setIsLearner(false).build());

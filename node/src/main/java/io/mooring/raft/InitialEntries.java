@@ -2,7 +2,9 @@ package io.mooring.raft;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
+import io.mooring.base.StartException;
 import io.mooring.log.SegmentLog;
+import io.mooring.machine.View;
 import io.mooring.raft.core.Append;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
@@ -15,6 +17,9 @@ import java.util.List;
  * new cluster out of one member. Both are ordinary commands, written directly to the log before its
  * driver starts. Replay applies them to the member table, and consensus then begins with the
  * configuration of that table.
+ *
+ * <p>A forced entry removes members without telling a running core, so no other member may apply
+ * it. Those that join later get a snapshot instead, see {@link #needsSnapshot}.
  */
 public final class InitialEntries {
 
@@ -39,9 +44,27 @@ public final class InitialEntries {
    * this member learned of their commit.
    *
    * @param memberId this member, which votes for itself
+   * @throws StartException when the log is empty: the cluster would serve an empty store
    */
   public static void force(SegmentLog log, long memberId, Command found) {
+    if (log.last().index() == 0) {
+      throw new StartException(
+          "force-new-cluster: this member has joined a cluster, but has received none of its data:"
+              + " use the data directory of another member, or a backup");
+    }
     append(log, new HardState(log.hardState().term() + 1, memberId), found);
+  }
+
+  /**
+   * Whether a member gets a snapshot although the log has the entries that it lacks: it is new, and
+   * the log may contain a forced entry. By the entries before that one it would count voters that
+   * are gone, or refuse its leader as a removed member (R21). The state does not show how members
+   * were removed, so any removal counts.
+   *
+   * @param previousIndex the last entry that the member has
+   */
+  static boolean needsSnapshot(long previousIndex, View view) {
+    return previousIndex == 0 && view.members().hasRemoved();
   }
 
   private static void append(SegmentLog log, HardState hardState, Command found) {

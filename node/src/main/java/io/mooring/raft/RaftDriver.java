@@ -478,7 +478,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void participate(Replay finished) {
-    RaftStart start = finished.result(membership.afterReplay(view().membership()));
+    RaftStart start = finished.result(membership.afterReplay(view().membership()), view());
     Check.that(start.applied().index() == view().appliedIndex(), "replay is not finished (R26)");
     raft = new Raft(config.core(), start, new SplittableRandom(config.processEpoch()));
     if (config.maxHeldLogBytes() > 0) {
@@ -569,6 +569,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   /** Reads older entries for a member that is behind; the log does it in the background. */
   private void readLog(Raft core, LogRead read) {
+    if (InitialEntries.needsSnapshot(read.previousIndex(), view())) {
+      report(same -> same.logRead(read, EntryId.ZERO, List.of()));
+      return;
+    }
     log.readCommitted(
         read.previousIndex(),
         read.committedIndex(),

@@ -93,8 +93,12 @@ final class Replay {
    * The state that the core begins with.
    *
    * @param configuration in force after the last applied entry
+   * @param view after that entry
    */
-  RaftStart result(Configuration configuration) {
+  RaftStart result(Configuration configuration, View view) {
+    if (!retained.isEmpty() && InitialEntries.needsSnapshot(base.index(), view)) {
+      base = EntryId.of(retained.remove()); // or the core would send the whole log from memory
+    }
     return new RaftStart(
         openedLog.hardState(),
         handedOut,

@@ -180,7 +180,9 @@ final class MemberCore {
 
   /** Reports that the cluster has removed this member. Any thread; only the first call counts. */
   void removed() {
-    if (removed.compareAndSet(false, true)) {
+    // Until the forced entry is replayed, members of the former cluster are asked, and may say so.
+    boolean forcing = config.rules().forceNewCluster() && !raft.serving().isComplete();
+    if (!forcing && removed.compareAndSet(false, true)) {
       onRemoved.run();
     }
   }

@@ -52,17 +52,19 @@ final class TestCluster implements AutoCloseable {
   /** Starts a new cluster. */
   void found(String... names) {
     Stream.of(names)
-        .map(
-            name ->
-                CompletableFuture.runAsync(
-                    () -> start(name, initialCluster(names)), task -> new Thread(task).start()))
+        .map(name -> launch(name, initialCluster(names)))
         .toList()
-        .forEach(started -> started.orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS).join());
+        .forEach(CompletableFuture::join);
   }
 
   /** Adds a member through the first of the present ones, and starts it. */
   void join(String name, boolean learner, String... present) {
     add(name, learner, present[0]);
+    startAdded(name, present);
+  }
+
+  /** Starts a member that was added to the present ones. */
+  void startAdded(String name, String... present) {
     String[] all = Stream.concat(Stream.of(present), Stream.of(name)).toArray(String[]::new);
     start(name, initialCluster(all), "--initial-cluster-state=existing");
   }
@@ -78,6 +80,16 @@ final class TestCluster implements AutoCloseable {
 
   /** Starts a member, and returns when it serves. */
   void start(String name, String... more) {
+    launch(name, more).join();
+  }
+
+  /** A start waits for a quorum without a limit, so it gets a thread of its own. */
+  private CompletableFuture<Void> launch(String name, String... more) {
+    return CompletableFuture.runAsync(() -> run(name, more), task -> new Thread(task).start())
+        .orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  private void run(String name, String... more) {
     List<String> flags =
         new ArrayList<>(
             List.of(

@@ -1,11 +1,13 @@
 package io.mooring.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.StartException;
 import io.mooring.eventloop.Loop;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogFixture;
@@ -103,6 +105,15 @@ class InitialEntriesTest {
         return;
       }
     }
+  }
+
+  @Test
+  void refusesToForceAClusterOutOfAMemberWithoutData() throws IOException {
+    SegmentLog log = open(new SimFileStore(1));
+    assertThatThrownBy(() -> InitialEntries.force(log, 9, FOUND))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining("has received none of its data");
+    assertThat(log.last()).isEqualTo(EntryId.ZERO);
   }
 
   /** Entries above the known commit index may have been acknowledged, so they are kept. */

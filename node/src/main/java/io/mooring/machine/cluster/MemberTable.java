@@ -93,6 +93,11 @@ public final class MemberTable {
     return removed.get(key(memberId)) != null;
   }
 
+  /** Returns whether any member was ever removed. */
+  public boolean hasRemoved() {
+    return removed.size() > 0;
+  }
+
   /** Returns the ids of all removed members. */
   public Set<Long> removed() {
     Set<Long> ids = new HashSet<>();
@@ -148,6 +153,14 @@ public final class MemberTable {
     Check.that(
         !wasRemoved(member.getID()), "a removed member id is used again (R21)", member.getID());
     return new MemberTable(members.put(key(member.getID()), member), removed);
+  }
+
+  /**
+   * Returns this table without the record that a member was removed. Only for a member that founds
+   * a new cluster with its data: no member of that cluster has known it as removed.
+   */
+  public MemberTable readmit(long memberId) {
+    return new MemberTable(members, removed.remove(key(memberId)));
   }
 
   /** Returns this table without a member. Its id cannot be used again. */
