@@ -73,12 +73,9 @@ public final class CallDispatcher {
     Route<?> route = Check.present(routes.byPath().get(method.path()), "the RPC is not served");
     stats.clientCall(metadata.clientVersion(), method.kind() == GrpcMethod.Kind.UNARY);
     long deadlineNs =
-        metadata.timeoutNs() == CallMetadata.NO_TIMEOUT
-            ? CallContext.NO_DEADLINE
-            : loop.nowNs() + metadata.timeoutNs();
+        metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
     CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
-    WireError refusal = metadata.clientVersionValid() ? null : EtcdError.INVALID_CLIENT_VERSION;
-    return create(route, transport, context, refusal);
+    return create(route, transport, context, refusal(metadata));
   }
 
   private <Q extends MessageLite> Call<Q> create(
@@ -86,6 +83,14 @@ public final class CallDispatcher {
     return route.unary() != null
         ? new UnaryCall<>(this, route, transport, context, refusal)
         : new StreamCall<>(this, route, transport, context, refusal);
+  }
+
+  /** Returns why a call is refused for its metadata, or null. */
+  private static @Nullable WireError refusal(CallMetadata metadata) {
+    if (metadata.timeoutNs() == 0) {
+      return EtcdError.DEADLINE_EXCEEDED; // its timer would come after the request was carried out
+    }
+    return metadata.clientVersionValid() ? null : EtcdError.INVALID_CLIENT_VERSION;
   }
 
   /**

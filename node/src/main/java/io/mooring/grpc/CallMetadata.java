@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param requireLeader whether the call must fail while no leader is known
  * @param clientVersion as sent, or null
  * @param clientVersionValid whether the version is UTF-8
- * @param timeoutNs how long the client waits, or {@link #NO_TIMEOUT}
+ * @param timeoutNs how long the client waits; negative if it has not said so validly
  */
 public record CallMetadata(
     @Nullable String token,
@@ -27,14 +27,18 @@ public record CallMetadata(
   /** The {@link #timeoutNs} of a client that waits for any time. */
   public static final long NO_TIMEOUT = -1;
 
+  /** The {@link #timeoutNs} of a {@code grpc-timeout} that cannot be parsed. */
+  static final long MALFORMED_TIMEOUT = -2;
+
+  static final CharSequence TIMEOUT = AsciiString.cached("grpc-timeout");
+
   private static final CharSequence TOKEN = AsciiString.cached("token");
   private static final CharSequence AUTHORIZATION = AsciiString.cached("authorization");
   private static final CharSequence CLIENT_VERSION = AsciiString.cached("client-api-version");
   private static final CharSequence HAS_LEADER = AsciiString.cached("hasleader");
-  private static final CharSequence TIMEOUT = AsciiString.cached("grpc-timeout");
 
   private static final String BEARER = "Bearer ";
-  private static final int MAX_TIMEOUT_DIGITS = 8;
+  static final int MAX_TIMEOUT_DIGITS = 8;
 
   /** Leaves out the token, with which anyone could act as its user. */
   @Override
@@ -70,14 +74,17 @@ public record CallMetadata(
 
   /** Parses a {@code grpc-timeout} such as {@code 5S} or {@code 100m} into nanoseconds. */
   private static long timeoutNs(@Nullable String header) {
-    if (header == null || header.length() < 2 || header.length() > MAX_TIMEOUT_DIGITS + 1) {
+    if (header == null) {
       return NO_TIMEOUT;
+    }
+    if (header.length() < 2 || header.length() > MAX_TIMEOUT_DIGITS + 1) {
+      return MALFORMED_TIMEOUT;
     }
     long value = 0;
     for (int i = 0; i < header.length() - 1; i++) {
       char c = header.charAt(i);
       if (c < '0' || c > '9') {
-        return NO_TIMEOUT;
+        return MALFORMED_TIMEOUT;
       }
       value = value * 10 + (c - '0');
     }
@@ -89,7 +96,7 @@ public record CallMetadata(
       case 'S' -> value * 1_000_000_000L;
       case 'M' -> value * 60_000_000_000L;
       case 'H' -> value > 1_000_000 ? NO_TIMEOUT : value * 3_600_000_000_000L;
-      default -> NO_TIMEOUT;
+      default -> MALFORMED_TIMEOUT;
     };
   }
 

@@ -1,21 +1,18 @@
 package io.mooring.grpc;
 
-import io.mooring.error.Code;
-import io.mooring.error.TransportError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.grpc.GrpcRoutes.Route;
-import io.mooring.http2.HeaderBlock;
 import io.mooring.http2.ServerStream;
 import io.mooring.service.Credentials;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the gRPC requests of one client loop. It checks path and encoding, and starts a {@link
+ * Receives the gRPC requests of one client loop. It checks their headers, and starts a {@link
  * UnaryCall} or a {@link StreamCall}, which decodes the messages and calls the service method from
  * {@link GrpcRoutes}.
  */
@@ -25,7 +22,6 @@ public final class GrpcHandler {
   private static final String GZIP = "gzip";
   private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
   private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
-  private static final HeaderBlock UNSUPPORTED_TYPE = HeaderBlock.of(":status", "415");
 
   private final CallDispatcher calls;
   private final RequestBudget requests;
@@ -64,28 +60,25 @@ public final class GrpcHandler {
    * @param certificateUser the user that the client's certificate stands for, or null
    */
   public void handle(ServerStream stream, Http2Headers headers, @Nullable String certificateUser) {
+    CallMetadata metadata = CallMetadata.of(name -> Objects.toString(headers.get(name), null));
+    BadHeaders malformed = check(headers, metadata);
+    if (malformed != null) {
+      GrpcTransport.refuse(stream, malformed);
+      return;
+    }
     String path = headers.path().toString();
     Route<?> route = routes.byPath().get(path);
     if (route == null) {
-      GrpcTransport.refuse(stream, unimplemented(path));
+      GrpcTransport.refuse(stream, BadHeaders.path(path));
       return;
     }
     String encoding = headers.get(ENCODING, IDENTITY).toString();
-    if (!encoding.equals(IDENTITY) && !encoding.equals(GZIP)) {
-      GrpcTransport.refuse(
-          stream,
-          new TransportError(
-              Code.UNIMPLEMENTED,
-              "grpc: Decompressor is not installed for grpc-encoding \"" + encoding + "\""));
-      return;
-    }
-    if (!isPlainGrpc(headers.get(HttpHeaderNames.CONTENT_TYPE))) {
-      stream.writeHeaders(UNSUPPORTED_TYPE, true); // such as gRPC-Web
+    if (!encoding.equals(IDENTITY) && !encoding.equals(GZIP) && !encoding.isEmpty()) {
+      GrpcTransport.refuse(stream, BadHeaders.encoding(encoding));
       return;
     }
     GrpcTransport transport =
         new GrpcTransport(stream, encoding.equals(GZIP), requests, calls.loop());
-    CallMetadata metadata = CallMetadata.of(name -> Objects.toString(headers.get(name), null));
     // A gateway in front of this member has a certificate that says nothing about its clients.
     String user =
         certificateUser == null || headers.contains(FROM_GATEWAY) ? null : certificateUser;
@@ -95,27 +88,22 @@ public final class GrpcHandler {
     call.start();
   }
 
+  /** Returns why a request is not valid gRPC, or null. The order is that of grpc-go. */
+  private static @Nullable BadHeaders check(Http2Headers headers, CallMetadata metadata) {
+    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    if (!isPlainGrpc(type)) {
+      return BadHeaders.contentType(type); // such as gRPC-Web
+    }
+    if (metadata.timeoutNs() == CallMetadata.MALFORMED_TIMEOUT) {
+      return BadHeaders.timeout(headers.get(CallMetadata.TIMEOUT));
+    }
+    CharSequence method = headers.method();
+    return HttpMethod.POST.asciiName().contentEquals(method) ? null : BadHeaders.method(method);
+  }
+
   private static boolean isPlainGrpc(CharSequence type) {
     int end = GrpcTransport.CONTENT_TYPE.length();
     return type.length() == end || "+;".indexOf(type.charAt(end)) >= 0;
-  }
-
-  /** Returns grpc-go's error for an unknown path, or ours for an RPC that is not available yet. */
-  private static WireError unimplemented(String path) {
-    GrpcMethod known = EtcdApi.byPath(path);
-    if (known != null) {
-      return CallDispatcher.notServed(known);
-    }
-    int slash = path.lastIndexOf('/');
-    if (path.isEmpty() || path.charAt(0) != '/' || slash <= 0) {
-      return new TransportError(Code.UNIMPLEMENTED, "malformed method name: \"" + path + "\"");
-    }
-    String service = path.substring(1, slash);
-    String text =
-        EtcdApi.hasService(service)
-            ? "unknown method " + path.substring(slash + 1) + " for service " + service
-            : "unknown service " + service;
-    return new TransportError(Code.UNIMPLEMENTED, text);
   }
 
   /**

@@ -205,17 +205,20 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   @Override
   public Future<Void> end(@Nullable WireError error) {
     if (!stream.answered()) {
-      refuse(stream, error);
+      // The headers of a call that has sent nothing are its trailers, too.
+      Ending ending = error == null ? Ending.OK : StatusMapper.of(error);
+      stream.writeHeaders(status(RESPONSE_FIELDS, ending), true);
     } else {
       stream.writeHeaders(error == null ? OK : status(List.of(), StatusMapper.of(error)), true);
     }
     return Future.succeededFuture();
   }
 
-  /** Ends a call that has sent nothing: its headers are its trailers, too. */
-  static void refuse(ServerStream stream, @Nullable WireError error) {
-    stream.writeHeaders(
-        status(RESPONSE_FIELDS, error == null ? Ending.OK : StatusMapper.of(error)), true);
+  /** Answers a request for which no call is created. */
+  static void refuse(ServerStream stream, BadHeaders reason) {
+    List<String> fields =
+        List.of(":status", String.valueOf(reason.httpStatus()), "content-type", CONTENT_TYPE);
+    stream.writeHeaders(status(fields, StatusMapper.of(reason.error())), true);
   }
 
   private static HeaderBlock status(List<String> before, Ending ending) {

@@ -32,6 +32,8 @@ final class MessageReader {
   private static final WireError LATE =
       new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: the request did not arrive in time");
 
+  private static final WireError TRUNCATED = new TransportError(Code.INTERNAL, "unexpected EOF");
+
   private final ServerStream stream;
   private final RequestBudget budget;
   private final Loop loop;
@@ -108,7 +110,11 @@ final class MessageReader {
     stream.consumed(bytes - leftBytes);
     if (ended && !blocked()) {
       ended = false;
-      receiver.onEnd();
+      if (body == null) {
+        receiver.onEnd();
+      } else {
+        receiver.onFault(TRUNCATED);
+      }
     }
   }
 
@@ -160,11 +166,16 @@ final class MessageReader {
 
   /** Reads a prefix, and its message if that is complete. */
   private void readPrefixed(ByteBuf data) {
-    compressed = data.readByte() == 1;
+    int format = data.readUnsignedByte();
+    compressed = format == 1;
     long length = data.readUnsignedInt();
     if (length > budget.maxMessageBytes()) {
       stop();
       receiver.onOversized(length);
+    } else if (format > 1) {
+      stop();
+      receiver.onFault(
+          new TransportError(Code.INTERNAL, "grpc: received unexpected payload format " + format));
     } else if (length <= data.readableBytes()) {
       byte[] message = new byte[(int) length];
       data.readBytes(message);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.WireBuffer;
 import io.mooring.http.WireFixture;
@@ -22,15 +23,20 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Hostile and broken clients get an error and never disturb others; byte by byte over HTTP/2. */
 class BadInputTest {
 
   private static final String PUT = "/etcdserverpb.KV/Put";
+  private static final String WATCH = "/etcdserverpb.Watch/Watch";
+  private static final AtomicInteger puts = new AtomicInteger();
   private static WireFixture wire;
   private static HttpClient client;
 
@@ -39,11 +45,9 @@ class BadInputTest {
     wire =
         new WireFixture(
             (routes, loop) ->
-                routes.unary(
-                    PUT,
-                    PutRequest.parser(),
-                    (context, request) ->
-                        Future.succeededFuture(ReplyBuffer.of(PutResponse.getDefaultInstance()))));
+                routes
+                    .unary(PUT, PutRequest.parser(), (context, request) -> put())
+                    .bidi(WATCH, WatchRequest.parser(), (context, replies) -> request -> {}));
     client =
         wire.vertx()
             .createHttpClient(
@@ -52,6 +56,11 @@ class BadInputTest {
                     .setHttp2ClearTextUpgrade(false)
                     .setDefaultPort(wire.port())
                     .setDefaultHost("127.0.0.1"));
+  }
+
+  private static Future<ReplyBuffer> put() {
+    puts.incrementAndGet();
+    return Future.succeededFuture(ReplyBuffer.of(PutResponse.getDefaultInstance()));
   }
 
   @AfterAll
@@ -64,7 +73,12 @@ class BadInputTest {
   private record Ending(int http, String status, String message) {}
 
   private static Ending call(String path, Map<String, String> headers, byte[] body) {
-    RequestOptions options = new RequestOptions().setMethod(HttpMethod.POST).setURI(path);
+    return call(HttpMethod.POST, path, headers, body);
+  }
+
+  private static Ending call(
+      HttpMethod method, String path, Map<String, String> headers, byte[] body) {
+    RequestOptions options = new RequestOptions().setMethod(method).setURI(path);
     try {
       return client
           .request(options)
@@ -210,6 +224,68 @@ class BadInputTest {
     Ending ending = call(PUT, Map.of("client-api-version", "3.\u00ff"), frame(0, new byte[0]));
     assertThat(ending).isEqualTo(new Ending(200, "3", "etcdserver: invalid client api version"));
     assertServes();
+  }
+
+  @Test
+  void onlyPostIsCarriedOut() {
+    int before = puts.get();
+    assertThat(call(HttpMethod.GET, PUT, Map.of(), frame(0, new byte[0])))
+        .isEqualTo(
+            new Ending(
+                405, "13", "Received a HEADERS frame with :method \"GET\" which should be POST"));
+    assertThat(puts).hasValue(before);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ''         | transport: timeout string is too short: ""
+          5          | transport: timeout string is too short: "5"
+          123456789S | transport: timeout string is too long: "123456789S"
+          5s         | transport: timeout unit is not recognized: "5s"
+          -1S        | strconv.ParseUint: parsing "-1": invalid syntax
+          a"bS       | strconv.ParseUint: parsing "a\\"b": invalid syntax
+          """)
+  void aMalformedTimeoutIsRefused(String timeout, String reason) {
+    int before = puts.get();
+    assertThat(call(PUT, Map.of("grpc-timeout", timeout), frame(0, new byte[0])))
+        .isEqualTo(new Ending(400, "13", "malformed grpc-timeout: " + reason));
+    assertThat(puts).hasValue(before);
+  }
+
+  @Test
+  void aCallWithoutTimeLeftIsNotCarriedOut() {
+    int before = puts.get();
+    assertThat(call(PUT, Map.of("grpc-timeout", "0S"), frame(0, new byte[0])))
+        .isEqualTo(new Ending(200, "4", "context deadline exceeded"));
+    assertThat(puts).hasValue(before);
+  }
+
+  @Test
+  void unusualHeadersThatEtcdAcceptsAreAccepted() {
+    Map<String, String> headers = Map.of("grpc-timeout", "99999999H", "grpc-encoding", "");
+    assertThat(call(PUT, headers, frame(0, new byte[0])).status()).isEqualTo("0");
+  }
+
+  @Test
+  void anUnknownPayloadFormatIsRefused() {
+    assertThat(call(PUT, Map.of(), frame(2, new byte[0])))
+        .isEqualTo(new Ending(200, "13", "grpc: received unexpected payload format 2"));
+  }
+
+  @Test
+  void aStreamThatEndsWithinAMessageFails() {
+    assertThat(call(WATCH, Map.of(), new byte[] {0, 0, 0, 0, 50, 1, 2}))
+        .isEqualTo(new Ending(200, "13", "unexpected EOF"));
+  }
+
+  @Test
+  void grpcWebIsRefusedWithItsReason() {
+    assertThat(call(PUT, Map.of("content-type", "application/grpc-web"), new byte[0]))
+        .isEqualTo(
+            new Ending(415, "3", "invalid gRPC request content-type \"application/grpc-web\""));
   }
 
   @Test
