@@ -8,11 +8,12 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Carries a call over one HTTP request and its response. A stream of replies has one object on each
- * line.
+ * line, and with HTTP/1.1 one in each chunk.
  */
 final class HttpChannel implements TextChannel {
 
@@ -73,6 +74,14 @@ final class HttpChannel implements TextChannel {
       } else {
         request.connection().close();
       }
+    }
+  }
+
+  @Override
+  public void beginLongMessage(LongSupplier lengthBytes) {
+    if (request.version() == HttpVersion.HTTP_1_1) {
+      beginReplies();
+      ChunkJoiner.beginChunk(request, lengthBytes.getAsLong());
     }
   }
 

@@ -54,6 +54,11 @@ final class JsonEncoder {
   /** Bytes that are missing of the bytes value that is being converted. */
   private int bytesLeft = NONE;
 
+  /** Whether bytes values are only counted, in {@link #skippedText}. */
+  private boolean measuring;
+
+  private long skippedText;
+
   private byte[] out = NOTHING;
   private int used;
   private final byte[] digits = new byte[MAX_DIGITS];
@@ -78,6 +83,18 @@ final class JsonEncoder {
 
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Returns the length of a message's text, without holding that text in memory. */
+  static long measure(MessageType type, WireBuffer message) {
+    JsonEncoder encoder = new JsonEncoder();
+    encoder.measuring = true;
+    encoder.begin(type, message, NOTHING);
+    while (!encoder.encode(SLICE_BYTES)) {
+      encoder.skippedText += encoder.used;
+      encoder.used = 0;
+    }
+    return encoder.skippedText + encoder.used;
   }
 
   /**
@@ -237,7 +254,12 @@ final class JsonEncoder {
 
   private void encodeBytes() throws IOException {
     int count = Math.min(bytesLeft, SLICE_BYTES);
-    put(BASE64.encode(in.readRawBytes(count)));
+    if (measuring) {
+      in.skipRawBytes(count);
+      skippedText += (count + 2) / 3 * 4;
+    } else {
+      put(BASE64.encode(in.readRawBytes(count)));
+    }
     bytesLeft -= count;
     if (bytesLeft == 0) {
       put('"');

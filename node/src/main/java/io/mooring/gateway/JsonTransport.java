@@ -66,6 +66,7 @@ final class JsonTransport implements CallTransport {
   private final ArrayDeque<Reply> replies = new ArrayDeque<>();
   private Runnable onDrain = () -> {};
   private Runnable onProgress = () -> {};
+  private boolean writing;
 
   /** Whether the first of the {@link #replies} is converted in part. */
   private boolean inReply;
@@ -207,6 +208,18 @@ final class JsonTransport implements CallTransport {
   }
 
   private void writeReplies() {
+    if (writing) {
+      return; // A write has drained the connection. The loop below goes on by itself.
+    }
+    writing = true;
+    try {
+      writeUntilFull();
+    } finally {
+      writing = false;
+    }
+  }
+
+  private void writeUntilFull() {
     while (!ended && !channel.full()) {
       Reply reply = replies.peek();
       if (reply == null) {
@@ -244,6 +257,9 @@ final class JsonTransport implements CallTransport {
     boolean complete = encoder.encode(PIECE_BYTES);
     if (complete && stream) {
       encoder.put(RESULT_END);
+    } else if (stream && !inReply) {
+      channel.beginLongMessage(
+          () -> RESULT.length + JsonEncoder.measure(route.reply(), message) + RESULT_END.length);
     }
     inReply = !complete;
     return complete;

@@ -3,6 +3,7 @@ package io.mooring.gateway;
 import io.mooring.error.WireError;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import java.util.function.LongSupplier;
 
 /**
  * The connection that carries the text of one call: an HTTP exchange or a WebSocket. Confined to
@@ -12,6 +13,13 @@ interface TextChannel {
 
   /** Begins to report to the call what the client sends and does. */
   void open(JsonTransport call);
+
+  /**
+   * Announces that the next message of a stream is written in several parts.
+   *
+   * @param lengthBytes computes the length of all parts together, for a channel that needs it
+   */
+  default void beginLongMessage(LongSupplier lengthBytes) {}
 
   /**
    * Writes a part of a message.

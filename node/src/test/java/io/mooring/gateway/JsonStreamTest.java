@@ -33,6 +33,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -80,7 +81,7 @@ class JsonStreamTest {
         ReplyBuffer.of(RangeResponse.newBuilder().addKvs(large).setCount(1).build()));
   }
 
-  /** Answers each request; a cancel request with an error. */
+  /** Answers each request with as many events as its revision; a cancel request with an error. */
   private RequestHandler<WatchRequest> watch(CallContext context, ReplyStream replies) {
     replies.onClose(watchClosed::countDown);
     return new RequestHandler<>() {
@@ -90,7 +91,11 @@ class JsonStreamTest {
           replies.fail(EtcdError.LEASE_NOT_FOUND);
         } else {
           long id = request.getCreateRequest().getWatchId();
-          replies.send(ReplyBuffer.of(WatchResponse.newBuilder().setWatchId(id).build()));
+          WatchResponse.Builder reply = WatchResponse.newBuilder().setWatchId(id);
+          for (long i = 0; i < request.getCreateRequest().getStartRevision(); i++) {
+            reply.addEventsBuilder().getKvBuilder().setKey(ByteString.copyFromUtf8("k" + i));
+          }
+          replies.send(ReplyBuffer.of(reply.build()));
         }
       }
 
@@ -229,6 +234,41 @@ class JsonStreamTest {
         assertThat(blob.getBinary("blob")).hasSize(BLOB_BYTES);
       }
       assertThat(lines.readLine()).isNull();
+    }
+  }
+
+  /** etcd3gw parses each chunk by itself. */
+  @Test
+  void eachMessageOfAWatchIsOneChunk() {
+    int[] eventCounts = {20_000, 1, 200_000, 5_000, 2};
+    try (RawExchange watch = openWatch()) {
+      for (int count : eventCounts) {
+        watch.sendChunk("{\"create_request\":{\"start_revision\":" + count + "}}");
+      }
+      watch.sendChunk("{\"cancel_request\":{}}");
+      List<String> chunks = watch.readChunks();
+      assertThat(chunks.size()).isEqualTo(eventCounts.length + 1);
+      for (int i = 0; i < eventCounts.length; i++) {
+        JsonObject result = new JsonObject(chunks.get(i)).getJsonObject("result");
+        assertThat(result.getJsonArray("events").size()).isEqualTo(eventCounts[i]);
+      }
+      assertThat(chunks.get(eventCounts.length)).startsWith("{\"error\":");
+    }
+  }
+
+  @Test
+  void eachMessageOfASnapshotIsOneChunkAndTheConnectionStaysUsable() {
+    try (RawExchange exchange =
+        new RawExchange(wire.port(), "/v3/maintenance/snapshot", "Content-Length: 0")) {
+      List<String> chunks = exchange.readChunks();
+      assertThat(chunks.size()).isEqualTo(BLOBS);
+      for (String chunk : chunks) {
+        assertThat(new JsonObject(chunk).getJsonObject("result").getBinary("blob").length)
+            .isEqualTo(BLOB_BYTES);
+      }
+      exchange.send("POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+      assertThat(new JsonObject(String.join("", exchange.readChunks())).getString("count"))
+          .isEqualTo("1");
     }
   }
 

@@ -1,9 +1,14 @@
 package io.mooring.gateway;
 
+import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 
 /** One HTTP/1.1 request that is written by hand, so that its body can stay open. */
 public final class RawExchange implements AutoCloseable {
@@ -56,6 +61,41 @@ public final class RawExchange implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("after " + received, e);
     }
+  }
+
+  /** Reads a chunked response to its end, instead of {@link #await}; returns its chunks. */
+  public List<String> readChunks() {
+    try {
+      InputStream in = new BufferedInputStream(socket.getInputStream());
+      String header;
+      do {
+        header = readLine(in);
+      } while (!header.isEmpty());
+      List<String> chunks = new ArrayList<>();
+      while (true) {
+        byte[] chunk = in.readNBytes(Integer.parseInt(readLine(in), 16));
+        if (!readLine(in).isEmpty()) {
+          throw new AssertionError("chunk " + chunks.size() + " is longer than it says");
+        }
+        if (chunk.length == 0) {
+          return chunks;
+        }
+        chunks.add(new String(chunk, StandardCharsets.UTF_8));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String readLine(InputStream in) throws IOException {
+    StringBuilder line = new StringBuilder();
+    for (int next = in.read(); next != '\n'; next = in.read()) {
+      if (next < 0) {
+        throw new EOFException("the response is cut off");
+      }
+      line.append((char) next);
+    }
+    return line.toString().stripTrailing();
   }
 
   @Override
