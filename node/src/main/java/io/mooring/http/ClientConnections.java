@@ -6,6 +6,7 @@ import io.mooring.http2.ServerConnection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import io.vertx.core.net.impl.ShutdownEvent;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -33,7 +34,7 @@ import org.slf4j.event.Level;
  *   first request  must come within 10 s; then one of these follows
  *   HTTP/2         {@link Http2Guard} against floods of frames, {@link Keepalive} against clients
  *                  that have vanished
- *   HTTP/1.1       {@link IdleHttpTimeout}
+ *   HTTP/1.1       {@link IdleHttpTimeout}, and {@link Http1Shutdown} when the member stops
  * </pre>
  *
  * Any thread, except where noted.
@@ -217,9 +218,10 @@ public final class ClientConnections {
   /** Adds the handlers that protect the member from an HTTP/1.1 connection. Called on its loop. */
   void guardHttp1(Channel channel) {
     addTimer(channel, new IdleHttpTimeout(this), channel.pipeline().context(VERTX_HANDLER));
+    channel.pipeline().addBefore(VERTX_HANDLER, null, new Http1Shutdown());
   }
 
-  /** The same for a connection that {@code http2} has taken over, with an {@link Http2Guard}. */
+  /** Adds the keepalive to a connection that {@code http2} has taken over. Called on its loop. */
   void guardHttp2(Channel channel, ServerConnection http2) {
     addTimer(channel, new Keepalive(http2, this), channel.pipeline().context(http2));
   }
@@ -254,12 +256,24 @@ public final class ClientConnections {
     }
   }
 
-  /** Closes a connection that has sent no request in time, such as one with endless headers. */
+  /**
+   * Closes a connection that has sent no request in time, such as one with endless headers, or none
+   * until the member stops. Vert.x would wait for it as for an open call.
+   */
   private final class FirstRequestTimeout extends ConnectionTimer {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       schedule(context, TimeUnit.SECONDS.toNanos(Limits.FIRST_REQUEST_SECONDS));
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (event instanceof ShutdownEvent) {
+        context.close();
+      } else {
+        context.fireUserEventTriggered(event);
+      }
     }
 
     @Override

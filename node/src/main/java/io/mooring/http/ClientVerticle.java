@@ -110,7 +110,6 @@ final class ClientVerticle extends VerticleBase {
     Http2ConnectionHandler backend = NettyChannel.http2(connection);
     if (backend != null) {
       takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));
-
     } else {
       // Vert.x flushes each event of a watch. This handler flushes those of a turn together.
       channel
@@ -143,7 +142,7 @@ final class ClientVerticle extends VerticleBase {
         new ServerConnection(
             channel,
             settings,
-            new Http2Guard(channel, connections),
+            new Http2Guard(channel, connections, listener.tls() == null),
             (stream, headers) -> {
               if (listener.traffic() != Traffic.HTTP && GrpcHandler.isGrpc(headers)) {
                 grpc.handle(stream, headers, user);
@@ -178,7 +177,7 @@ final class ClientVerticle extends VerticleBase {
 
   /**
    * Tells every connection that no new call is accepted (HTTP/2 GOAWAY). A connection closes when
-   * its last call has ended.
+   * its client has got the reply to its last call.
    */
   @Override
   public Future<?> stop() {

@@ -15,10 +15,11 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Netty's reader of frames has a guard of its own against endless headers.
  *
- * <p>Pings have gRPC's rule: a client may send one every five seconds while it has an open call,
- * else one every two hours. Each data frame from the server allows one more, since clients measure
- * their bandwidth by pings. The third ping too many ends the connection with the text {@code
- * too_many_pings}, after which clients double their interval.
+ * <p>Without TLS, pings have gRPC's rule: a client may send one every five seconds while it has an
+ * open call, else one every two hours. Each data frame from the server allows one more, since
+ * clients measure their bandwidth by pings. The third ping too many ends the connection with the
+ * text {@code too_many_pings}, after which clients double their interval. With TLS, etcd serves
+ * gRPC through Go's HTTP server, which has no such rule.
  */
 final class Http2Guard implements ConnectionGuard {
 
@@ -32,6 +33,7 @@ final class Http2Guard implements ConnectionGuard {
 
   private final Channel channel;
   private final ClientConnections connections;
+  private final boolean limitsPings;
   private final long minPingNs;
   private final Rate unansweredCancels = new Rate(Limits.UNANSWERED_CANCELS);
   private final Rate malformedCalls = new Rate(Limits.MALFORMED_CALLS);
@@ -49,9 +51,10 @@ final class Http2Guard implements ConnectionGuard {
   private long lastPingNs;
   private int excessPings;
 
-  Http2Guard(Channel channel, ClientConnections connections) {
+  Http2Guard(Channel channel, ClientConnections connections, boolean limitsPings) {
     this.channel = channel;
     this.connections = connections;
+    this.limitsPings = limitsPings;
     long configuredNs = connections.settings().minPingNs();
     this.minPingNs = configuredNs > 0 ? configuredNs : DEFAULT_MIN_PING_NS;
     channel.closeFuture().addListener(closed -> returnStreams(0));
@@ -101,6 +104,9 @@ final class Http2Guard implements ConnectionGuard {
   @Override
   public void ping(boolean hasStream, boolean responded) throws Http2Exception {
     count(Event.FLOW_CONTROL_FRAME);
+    if (!limitsPings) {
+      return;
+    }
     long nowNs = channel.eventLoop().ticker().nanoTime();
     if (responded) {
       excessPings = 0;

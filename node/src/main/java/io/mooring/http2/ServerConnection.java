@@ -44,8 +44,11 @@ import org.slf4j.LoggerFactory;
  * Priorities are ignored, as RFC 9113 allows.
  *
  * <pre>
- *   OPEN --shutDown--> DRAINING --last stream, or 7 s--> CLOSED
- *     +------------ error, or the client has left ------> CLOSED
+ *   OPEN        until shutDown
+ *   ANNOUNCED   a first GOAWAY is sent; streams that were already on their way are still served
+ *   DRAINING    the client has seen it; a second GOAWAY names the last stream
+ *   LINGERING   all streams have ended; the server reads on until the client has read everything
+ *   CLOSED      also after an error, when the client has left, and 7 s after shutDown
  * </pre>
  */
 public final class ServerConnection extends ByteToMessageDecoder {
@@ -53,6 +56,9 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   /** Streams that are still open this long after {@link #shutDown} are cut off, as in etcd. */
   public static final long SHUTDOWN_SECONDS = 7;
+
+  /** Longest time between the two GOAWAY frames of a shutdown, as in gRPC. */
+  private static final long ANNOUNCEMENT_SECONDS = 5;
 
   /** Time in which a client may read why its connection ends. */
   private static final long FAREWELL_SECONDS = 1;
@@ -81,7 +87,9 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   private enum State {
     OPEN,
+    ANNOUNCED,
     DRAINING,
+    LINGERING,
     CLOSED
   }
 
@@ -95,6 +103,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final FrameWriter frames;
   private final Runnable sendTask = this::send;
   private final ReceiveWindow receiveWindow;
+  private final DeliveryCheck delivery;
   private final Map<Integer, ServerStream> streams = new HashMap<>();
 
   /** Streams with frames to send, in the order of their turns. */
@@ -133,6 +142,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     this.guard = guard;
     this.receiveWindow = new ReceiveWindow(settings.connectionWindowBytes());
     this.requests = requests;
+    this.delivery = new DeliveryCheck(channel.eventLoop());
     this.frames = new FrameWriter(channel.alloc(), this::scheduleSend);
     this.initialSendWindow = settings.sendWindowBytes();
   }
@@ -212,7 +222,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       lastStreamId = id;
       if (headers.method() == null || headers.path() == null) {
         resetMalformed(id, PROTOCOL_ERROR);
-      } else if (state != State.OPEN
+      } else if ((state != State.OPEN && state != State.ANNOUNCED)
           || streams.size() >= settings.maxStreams()
           || !guard.admitStream(streams.size())) {
         controlFrame().reset(id, REFUSED_STREAM.code());
@@ -373,15 +383,16 @@ public final class ServerConnection extends ByteToMessageDecoder {
       throw connectionError(PROTOCOL_ERROR, "a client cannot push");
     }
 
+    @Override
+    public void onPingAckRead(ChannelHandlerContext unused, long data) throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+      delivery.acknowledged(data);
+    }
+
     // The other frames have no effect.
 
     @Override
     public void onSettingsAckRead(ChannelHandlerContext unused) throws Http2Exception {
-      guard.count(Event.CONTROL_FRAME);
-    }
-
-    @Override
-    public void onPingAckRead(ChannelHandlerContext unused, long data) throws Http2Exception {
       guard.count(Event.CONTROL_FRAME);
     }
 
@@ -492,7 +503,8 @@ public final class ServerConnection extends ByteToMessageDecoder {
       // Unlike a plain task, a scheduled one lets the event loop read from its sockets first.
       context.executor().schedule(sendTask, 0, TimeUnit.NANOSECONDS);
     } else if (state == State.DRAINING && streams.isEmpty()) {
-      closeWhenWritten();
+      state = State.LINGERING;
+      delivery.begin(frames, Long.MAX_VALUE, this::closeWhenWritten);
     }
   }
 
@@ -503,6 +515,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private void writeFrames() {
     ByteBuf collected = frames.take();
     if (collected != null && state != State.CLOSED) {
+      delivery.written(collected.readableBytes());
       context.writeAndFlush(collected, context.voidPromise());
     } else {
       ReferenceCountUtil.release(collected);
@@ -524,14 +537,21 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** Refuses new streams, and closes the connection when the open ones have ended. */
+  /** Sends the client away, and closes the connection when it has read all responses. */
   void shutDown() {
     if (state == State.OPEN) {
-      state = State.DRAINING;
-      frames.goAway(lastAcceptedId, NO_ERROR.code(), "");
+      state = State.ANNOUNCED;
+      frames.goAway(Integer.MAX_VALUE, NO_ERROR.code(), "");
+      delivery.begin(frames, TimeUnit.SECONDS.toNanos(ANNOUNCEMENT_SECONDS), this::drain);
       scheduleSend();
       closeAfter(SHUTDOWN_SECONDS);
     }
+  }
+
+  private void drain() {
+    state = State.DRAINING;
+    frames.goAway(lastAcceptedId, NO_ERROR.code(), "");
+    scheduleSend();
   }
 
   /** Ends all streams and the connection with one of HTTP/2's error codes. */
@@ -552,6 +572,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   private void closeWhenWritten() {
     state = State.CLOSED;
+    delivery.cancel();
     context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> context.close());
   }
 
@@ -573,6 +594,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   @Override
   public void channelInactive(ChannelHandlerContext unused) throws Exception {
     state = State.CLOSED;
+    delivery.cancel();
     abortStreams();
     reader.close();
     super.channelInactive(context);

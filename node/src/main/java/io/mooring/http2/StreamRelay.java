@@ -60,6 +60,9 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   private boolean scheduled;
   private int headerBytes;
 
+  /** Whether the backend has sent GOAWAY, after which it would ignore a new stream. */
+  private boolean backendStopped;
+
   @Override
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;
@@ -72,7 +75,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
 
   /** Lets the backend serve a new stream. */
   public void relay(ServerStream stream, Http2Headers headers) {
-    if (headerBytes > MAX_HEADER_BYTES) {
+    if (backendStopped || headerBytes > MAX_HEADER_BYTES) {
       stream.reset(Http2Error.REFUSED_STREAM.code());
       return;
     }
@@ -233,6 +236,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
         connection.fail(errorCode, reason.toString(StandardCharsets.UTF_8));
         return;
       }
+      backendStopped = true;
       connection.shutDown();
       for (int id : List.copyOf(streams.keySet())) {
         if (id > lastId) {

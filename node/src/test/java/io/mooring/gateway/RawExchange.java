@@ -18,10 +18,23 @@ public final class RawExchange implements AutoCloseable {
 
   /** Sends the beginning of a POST request. */
   public RawExchange(int port, String path, String... headers) {
+    this(connect(port), path, headers);
+  }
+
+  /** Sends it over a connection that the test has made, such as one with TLS. */
+  public RawExchange(Socket socket, String path, String... headers) {
+    this.socket = socket;
     try {
-      socket = new Socket("127.0.0.1", port);
       socket.setSoTimeout(20_000);
       send("POST " + path + " HTTP/1.1\r\nHost: x\r\n" + String.join("\r\n", headers) + "\r\n\r\n");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Socket connect(int port) {
+    try {
+      return new Socket("127.0.0.1", port);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -8,10 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the text messages that a WebSocket receives. */
-final class TextMessages implements WebSocket.Listener {
+public final class TextMessages implements WebSocket.Listener {
 
   /** Stands for the end of the connection. */
-  static final String CLOSED = "closed";
+  public static final String CLOSED = "closed";
 
   private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
   private final StringBuilder incomplete = new StringBuilder();
@@ -39,7 +39,7 @@ final class TextMessages implements WebSocket.Listener {
   }
 
   /** Returns the next message, or {@link #CLOSED}. */
-  String next() throws InterruptedException {
+  public String next() throws InterruptedException {
     String message = messages.poll(20, TimeUnit.SECONDS);
     if (message == null) {
       throw new AssertionError("no message in time");

@@ -48,7 +48,12 @@ public final class RawHttp2 implements AutoCloseable {
 
   /** Connects and sends settings, which are pairs of a 16-bit name and a 32-bit value. */
   public RawHttp2(int port, byte[] settings) throws IOException {
-    socket = new Socket("127.0.0.1", port);
+    this(new Socket("127.0.0.1", port), settings);
+  }
+
+  /** Sends settings over a connection that the test has made, such as one with TLS. */
+  public RawHttp2(Socket socket, byte[] settings) throws IOException {
+    this.socket = socket;
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(30_000);
     in = new DataInputStream(socket.getInputStream());

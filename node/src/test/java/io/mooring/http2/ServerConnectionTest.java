@@ -1,5 +1,6 @@
 package io.mooring.http2;
 
+import static io.mooring.http.Http2Bytes.ACK;
 import static io.mooring.http.Http2Bytes.CONTINUATION;
 import static io.mooring.http.Http2Bytes.DATA;
 import static io.mooring.http.Http2Bytes.END_HEADERS;
@@ -184,11 +185,12 @@ class ServerConnectionTest {
   void anEarlyResponseDoesNotResetTheRequest() {
     open(0).stream.writeHeaders(OK, true);
     connection.shutDown();
-    assertThat(received()).map(Frame::type).containsExactly(HEADERS, GOAWAY);
+    assertThat(acknowledgePing()).map(Frame::type).containsExactly(HEADERS, GOAWAY, PING);
+    assertThat(received()).map(Frame::type).containsExactly(GOAWAY);
 
     send(DATA, END_STREAM, lastId, new byte[0]);
 
-    assertThat(received()).isEmpty();
+    assertThat(acknowledgePing()).map(Frame::type).containsExactly(PING);
     assertThat(channel.isOpen()).isFalse();
   }
 
@@ -235,13 +237,62 @@ class ServerConnectionTest {
   void aShutdownWaitsForOpenStreamsAndRefusesNewOnes() {
     Request request = open(END_STREAM);
     connection.shutDown();
+    acknowledgePing();
     assertThat(only(GOAWAY).payload()).startsWith(int32(1));
     open(END_STREAM);
     assertThat(only(RST_STREAM).payload()).isEqualTo(code(Http2Error.REFUSED_STREAM));
 
     request.respond(new byte[3]);
 
+    assertThat(acknowledgePing()).map(Frame::type).containsExactly(HEADERS, DATA, PING);
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void aStreamThatCrossesTheFirstGoAwayIsServed() {
+    connection.shutDown();
+    List<Frame> announcement = received();
+    assertThat(announcement).map(Frame::type).containsExactly(GOAWAY, PING);
+    assertThat(announcement.get(0).payload()).startsWith(int32(Integer.MAX_VALUE));
+
+    open(END_STREAM).respond(new byte[3]);
     assertThat(only(DATA).payload()).hasSize(3);
+
+    send(PING, ACK, 0, announcement.get(1).payload());
+    assertThat(only(GOAWAY).payload()).startsWith(int32(1));
+  }
+
+  /** The response may wait in the buffers of the network, although its stream has ended. */
+  @Test
+  void aShutdownReadsOnUntilTheClientHasReadALargeResponse() {
+    send(WINDOW_UPDATE, 0, 0, int32(4 << 20));
+    Request request = open(END_STREAM);
+    send(WINDOW_UPDATE, 0, lastId, int32(4 << 20));
+    request.respond(new byte[4 << 20]);
+    received();
+    assertThat(request.events).containsExactly("written");
+
+    connection.shutDown();
+    received();
+    channel.advanceTimeBy(5, TimeUnit.SECONDS);
+    Frame ping = only(PING);
+    channel.advanceTimeBy(1, TimeUnit.SECONDS);
+    send(WINDOW_UPDATE, 0, 0, int32(FRAME));
+    send(PING, ACK, 0, new byte[8]); // of the keepalive
+    received();
+    assertThat(channel.isOpen()).isTrue();
+
+    send(PING, ACK, 0, ping.payload());
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void anIdleClientThatDoesNotAnswerHardlyDelaysAShutdown() {
+    connection.shutDown();
+    for (int ms = 0; ms < 400; ms += 10) {
+      received();
+      channel.advanceTimeBy(10, TimeUnit.MILLISECONDS);
+    }
     assertThat(channel.isOpen()).isFalse();
   }
 
@@ -315,6 +366,15 @@ class ServerConnectionTest {
     lastId += 2;
     send(HEADERS, END_HEADERS | flags, lastId, headers);
     return requests.get(requests.size() - 1);
+  }
+
+  /** Returns what the server has sent, which must end with a ping, and answers that. */
+  private List<Frame> acknowledgePing() {
+    List<Frame> frames = received();
+    Frame ping = frames.get(frames.size() - 1);
+    assertThat(ping.type()).isEqualTo(PING);
+    send(PING, ACK, 0, ping.payload());
+    return frames;
   }
 
   private void sendFrames(int count) {
