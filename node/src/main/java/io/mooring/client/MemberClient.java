@@ -3,10 +3,13 @@ package io.mooring.client;
 import com.google.protobuf.Message;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
+import io.mooring.dial.Connector;
+import io.mooring.dial.GrpcConnections;
+import io.mooring.dial.HostResolver;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.net.SocketAddress;
-import io.vertx.grpc.client.GrpcClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
 import io.vertx.grpc.common.GrpcMessageDecoder;
@@ -14,6 +17,7 @@ import io.vertx.grpc.common.GrpcMessageEncoder;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.common.ServiceMethod;
 import io.vertx.grpc.common.ServiceName;
+import java.net.URI;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,15 +27,33 @@ public final class MemberClient {
 
   private static final long TIMEOUT_MS = 2_000;
 
-  private final GrpcClient client;
+  /** For each address of a member. Several fit into the time that a command waits for a call. */
+  private static final int CONNECT_TIMEOUT_MS = 10_000;
+
+  private final GrpcConnections client;
 
   /** Creates a client for members without TLS. */
   public MemberClient(Vertx vertx) {
-    this(GrpcClient.client(vertx));
+    this(vertx, new HttpClientOptions());
   }
 
-  public MemberClient(GrpcClient client) {
-    this.client = client;
+  /**
+   * Creates a client.
+   *
+   * @param tls the options for URLs with TLS
+   */
+  MemberClient(Vertx vertx, HttpClientOptions tls) {
+    Connector connector =
+        new Connector(
+            vertx,
+            HostResolver.SYSTEM,
+            secure ->
+                (secure ? new HttpClientOptions(tls) : new HttpClientOptions())
+                    .setProtocolVersion(HttpVersion.HTTP_2)
+                    .setHttp2ClearTextUpgrade(false)
+                    .setConnectTimeout(CONNECT_TIMEOUT_MS));
+    // A watch may return values of any size that the member accepts.
+    this.client = new GrpcConnections(vertx, connector, Integer.MAX_VALUE);
   }
 
   /** Requests the status of a member. */
@@ -53,8 +75,12 @@ public final class MemberClient {
    */
   public <R extends Message> Future<R> call(
       int port, String service, String method, Message request, R reply) {
-    SocketAddress address = SocketAddress.inetSocketAddress(port, "127.0.0.1");
-    return call(new Target(address, null), service, method, request, reply)
+    return call(
+            new Target(URI.create("http://127.0.0.1:" + port), null),
+            service,
+            method,
+            request,
+            reply)
         // This includes the connection: another program on the port may never respond.
         .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
@@ -64,7 +90,7 @@ public final class MemberClient {
    *
    * @param token proves the user; null for none
    */
-  public record Target(SocketAddress address, @Nullable String token) {}
+  public record Target(URI url, @Nullable String token) {}
 
   /** Sends one request to any member and returns one response. The caller limits the time. */
   public <R extends Message> Future<R> call(
@@ -103,7 +129,7 @@ public final class MemberClient {
             GrpcMessageEncoder.encoder(),
             GrpcMessageDecoder.decoder(reply));
     return client
-        .request(target.address(), called)
+        .request(target.url(), called)
         .map(
             (GrpcClientRequest<Message, R> call) -> {
               if (target.token() != null) {

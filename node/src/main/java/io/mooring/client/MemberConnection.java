@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.client.MemberClient.RefusedException;
+import io.mooring.dial.ConnectFailure;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.server.config.ConfigException;
 import io.vertx.core.Future;
@@ -19,9 +20,6 @@ import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
-import io.vertx.core.net.SocketAddress;
-import io.vertx.grpc.client.GrpcClient;
-import io.vertx.grpc.client.GrpcClientOptions;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
@@ -63,8 +61,8 @@ public final class MemberConnection implements AutoCloseable {
   private static final String OLD_TOKEN = "revision of auth store is old";
 
   private final Vertx vertx = Vertx.vertx(VertxLoop.options());
-  private final List<SocketAddress> members;
-  private final @Nullable HttpClientOptions tls;
+  private final List<URI> members;
+  private final HttpClientOptions tls;
   private final @Nullable String user;
   private final @Nullable String password;
 
@@ -73,7 +71,7 @@ public final class MemberConnection implements AutoCloseable {
 
   // The timers of every() read these on the event loop.
   private volatile MemberClient client;
-  private volatile SocketAddress address;
+  private volatile URI url;
   private volatile @Nullable String token;
 
   private MemberConnection(Map<String, String> options) {
@@ -82,20 +80,11 @@ public final class MemberConnection implements AutoCloseable {
     String endpoints = options.getOrDefault("endpoints", "127.0.0.1:2379");
     List<URI> urls = Stream.of(endpoints.split(",", -1)).map(MemberConnection::endpoint).toList();
     boolean secure = "https".equals(urls.get(0).getScheme()) || options.containsKey("cacert");
-    tls = secure ? tls(options) : null;
-    members =
-        urls.stream()
-            .map(url -> SocketAddress.inetSocketAddress(MemberUrl.port(url), MemberUrl.host(url)))
-            .toList();
-    address = members.get(0);
-    client = newClient();
-  }
-
-  private MemberClient newClient() {
-    // A watch may return values of any size that the member accepts.
-    GrpcClientOptions sizes = new GrpcClientOptions().setMaxMessageSize(Integer.MAX_VALUE);
-    return new MemberClient(
-        tls == null ? GrpcClient.client(vertx, sizes) : GrpcClient.client(vertx, sizes, tls));
+    tls = secure ? tls(options) : new HttpClientOptions();
+    String scheme = secure ? "https://" : "http://";
+    members = urls.stream().map(each -> URI.create(scheme + each.getRawAuthority())).toList();
+    url = members.get(0);
+    client = new MemberClient(vertx, tls);
   }
 
   /**
@@ -142,9 +131,9 @@ public final class MemberConnection implements AutoCloseable {
     client.close();
     if (failed) {
       failed = false;
-      address = members.get((members.indexOf(address) + 1) % members.size());
+      url = members.get((members.indexOf(url) + 1) % members.size());
     }
-    client = newClient();
+    client = new MemberClient(vertx, tls);
   }
 
   /**
@@ -170,7 +159,7 @@ public final class MemberConnection implements AutoCloseable {
 
   /** The member, and the user of this connection. */
   public MemberClient.Target target() {
-    return new MemberClient.Target(address, token);
+    return new MemberClient.Target(url, token);
   }
 
   public MemberClient client() {
@@ -229,7 +218,7 @@ public final class MemberConnection implements AutoCloseable {
       return future.toCompletionStage().toCompletableFuture().get(limitSeconds, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      String text = address + ": " + text(cause);
+      String text = address() + ": " + text(cause);
       if (isFinal(cause)) {
         throw new StartException(text);
       }
@@ -237,7 +226,7 @@ public final class MemberConnection implements AutoCloseable {
       throw new MemberException(text);
     } catch (TimeoutException e) {
       failed = true;
-      throw new MemberException(address + ": no answer within " + limitSeconds + " s");
+      throw new MemberException(address() + ": no answer within " + limitSeconds + " s");
     } catch (InterruptedException e) {
       throw new StartException("interrupted");
     }
@@ -278,9 +267,15 @@ public final class MemberConnection implements AutoCloseable {
     }
   }
 
-  /** Returns the message of a failure, or its type if it has none. */
+  /** The member as a user names it, without a password that its URL may have. */
+  private String address() {
+    String authority = url.getRawAuthority();
+    return authority.substring(authority.indexOf('@') + 1);
+  }
+
+  /** Returns the cause of a failure in words. */
   public static String text(Throwable cause) {
-    return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+    return ConnectFailure.reason(cause);
   }
 
   @Override

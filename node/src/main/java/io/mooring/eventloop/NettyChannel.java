@@ -3,6 +3,7 @@ package io.mooring.eventloop;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.impl.UnpooledHttpClientConnection;
 import io.vertx.core.net.impl.ConnectionBase;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,9 @@ public final class NettyChannel {
 
   /** Returns the channel of a connection, or null. Event loop of the connection. */
   public static @Nullable Channel of(HttpConnection connection) {
-    return connection instanceof ConnectionBase internal ? internal.channel() : null;
+    Object actual =
+        connection instanceof UnpooledHttpClientConnection client ? client.unwrap() : connection;
+    return actual instanceof ConnectionBase internal ? internal.channel() : null;
   }
 
   /** Returns the handler of HTTP/2 frames; null for a connection with another protocol. */

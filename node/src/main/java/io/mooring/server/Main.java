@@ -3,6 +3,7 @@ package io.mooring.server;
 import io.mooring.base.Check;
 import io.mooring.base.StartException;
 import io.mooring.bench.BenchCommand;
+import io.mooring.dial.JdkSettings;
 import io.mooring.local.CertCommand;
 import io.mooring.local.ClusterCommand;
 import io.mooring.local.ClusterHelp;
@@ -47,6 +48,7 @@ public final class Main {
   /** Runs the program. A member stops at a signal or after a failure that it cannot survive. */
   public static void main(String[] args) {
     StartClock.begin();
+    JdkSettings.apply();
     int exitCode = run(args);
     if (exitCode != RUNNING) {
       OUT.flush();

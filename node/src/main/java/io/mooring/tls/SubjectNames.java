@@ -15,7 +15,7 @@ import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.jspecify.annotations.Nullable;
 
 /** Reads from a certificate whom it is for. */
-final class SubjectNames {
+public final class SubjectNames {
 
   /** Kinds of alternative names, as {@link X509Certificate#getSubjectAlternativeNames} has them. */
   private static final int DNS_NAME = 2;
@@ -52,7 +52,7 @@ final class SubjectNames {
    *
    * @param host a DNS name or an IP address
    */
-  static boolean isFor(X509Certificate certificate, String host) {
+  public static boolean isFor(X509Certificate certificate, String host) {
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
     for (List<?> name : alternativeNames(certificate)) {
       int kind = (Integer) name.get(0);

@@ -39,6 +39,7 @@ final class ImportRules {
     M + "backup..",
     M + "bolt..",
     M + "client..",
+    M + "dial..",
     M + "error..",
     M + "eventloop..",
     M + "gateway..",
@@ -69,6 +70,7 @@ final class ImportRules {
     M + "backup..",
     M + "bolt..",
     M + "client..",
+    M + "dial..",
     M + "gateway..",
     M + "grpc..",
     M + "http..",
@@ -209,6 +211,7 @@ final class ImportRules {
           Row.never(
               M + "restore..",
               join(CLIENT_SIDE, M + "apply..", M + "raft..", M + "server..", M + "eventloop..")),
+          Row.never(M + "dial..", join(CLIENT_SIDE, M + "client..", M + "peer..", M + "server..")),
           Row.never(M + "tls..", ABOVE_LOOP),
           Row.never(M + "eventloop..", ABOVE_LOOP),
           Row.never(M + "error..", join(ABOVE_LOOP, M + "eventloop..")),
@@ -229,6 +232,7 @@ final class ImportRules {
 
   private static final List<String> VERTX_INSIDE_ALLOWED =
       List.of(
+          M + "dial..",
           M + "eventloop..",
           M + "gateway..",
           M + "grpc..",
