@@ -23,6 +23,7 @@ import io.vertx.core.internal.ContextInternal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,9 @@ final class FrameChannel {
 
   /** Path of the request. */
   static final String PATH = "/mooring/raft";
+
+  /** Path of the request of a {@link ReverseOffer}. */
+  static final String REVERSE_PATH = PATH + "/reverse";
 
   /** Value of the header {@code Upgrade} in request and response. */
   static final String PROTOCOL = "mooring-raft";
@@ -136,9 +140,12 @@ final class FrameChannel {
                 target.register(channel).addListener(done -> moved.complete(this, done.cause())));
   }
 
-  /** Begins to read. */
+  /** Begins to read, or passes an open channel on to another listener. */
   void open(Listener newListener) {
     listener = newListener;
+    if (opened) {
+      return;
+    }
     opened = true;
     if (channel.isActive()) {
       channel.config().setAutoRead(true);
@@ -148,6 +155,12 @@ final class FrameChannel {
     } else {
       broken(new PeerUnavailableException(CLOSED));
     }
+  }
+
+  /** Returns the result of the TLS handshake; null for a connection without TLS. */
+  @Nullable SSLSession tlsSession() {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    return tls == null ? null : tls.engine().getSession();
   }
 
   /** Whether so much waits for the network that a writer should wait for the channel to drain. */
@@ -176,12 +189,11 @@ final class FrameChannel {
   }
 
   /**
-   * Sends a last frame, and leaves the other end some time to read it and to close the connection.
-   * Closing at once with unread bytes would reset the connection, and might destroy the frame.
+   * Leaves the other end some time to read the last frames; the listener gets no further event.
+   * Closing at once with unread bytes would reset the connection, and might destroy those frames.
    */
-  void closeAfter(PeerFrame last, long lingerNs) {
+  void closeAfter(long lingerNs) {
     listener = null;
-    write(last);
     loop.timer(lingerNs, this::close);
   }
 

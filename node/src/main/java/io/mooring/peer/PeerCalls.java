@@ -61,9 +61,7 @@ final class PeerCalls {
             ask.toBuilder().setGreeting(self.greeting(memberId)).build(),
             loop.nowNs() + timeoutNs,
             answer);
-    Loop.Timer timeout =
-        loop.timer(
-            timeoutNs, () -> answer.tryFail(new PeerUnavailableException("no answer in time")));
+    Loop.Timer timeout = loop.timer(timeoutNs, () -> timedOut(call));
     Future<LeaderAnswer> ended =
         answer
             .future()
@@ -74,6 +72,11 @@ final class PeerCalls {
                 });
     connect(call, urls.size());
     return ended;
+  }
+
+  private void timedOut(Call call) {
+    call.answer.tryFail(new PeerUnavailableException("no answer in time"));
+    call.urls.forEach(client::closeIfSilent);
   }
 
   /** One request in flight, until its promise is complete. */

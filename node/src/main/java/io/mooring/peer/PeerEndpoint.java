@@ -70,9 +70,13 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   private static boolean isUpgrade(HttpServerRequest request) {
     return request.version() == HttpVersion.HTTP_1_1
         && request.method() == HttpMethod.GET
-        && FrameChannel.PATH.equals(request.uri())
+        && (FrameChannel.PATH.equals(request.uri()) || isReverse(request))
         && request.headers().contains(HttpHeaders.UPGRADE, FrameChannel.PROTOCOL, true)
         && request.headers().contains(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE, true);
+  }
+
+  private static boolean isReverse(HttpServerRequest request) {
+    return FrameChannel.REVERSE_PATH.equals(request.uri());
   }
 
   /** Handles a request that this endpoint {@link #serves}. */
@@ -113,6 +117,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   private void upgrade(HttpServerRequest request) {
     Channel channel = Check.present(NettyChannel.of(request.connection()), "no channel");
+    boolean reverse = isReverse(request);
     request
         .response()
         .putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
@@ -120,7 +125,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     request
         .toNetSocket()
         .compose(socket -> network.takeOver(channel))
-        .onSuccess(frames -> network.raftLoop().execute(() -> network.receive(frames)))
+        .onSuccess(frames -> network.raftLoop().execute(() -> network.accepted(frames, reverse)))
         .onFailure(cause -> channel.close());
   }
 

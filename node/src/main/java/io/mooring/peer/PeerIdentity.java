@@ -5,10 +5,15 @@ import static java.lang.Long.toHexString;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.base.MemberUrl;
+import io.mooring.dial.Connector;
 import io.mooring.tls.Tls;
+import io.vertx.core.http.HttpClientOptions;
 import java.net.URI;
 import java.util.List;
 import java.util.Set;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This member's identity towards the others, fixed for the life of the process.
@@ -95,6 +100,21 @@ public record PeerIdentity(
               + NEWEST_PROTOCOL);
     }
     return PeerWelcome.newBuilder().setProtocol(protocol).setVersion(version).build();
+  }
+
+  /**
+   * Whether the other end of a connection has proven as much as a connection to one of a member's
+   * URLs would demand of it.
+   *
+   * @param session null for a connection without TLS
+   */
+  boolean recognizes(@Nullable SSLSession session, List<URI> memberUrls) {
+    if (!memberUrls.stream().allMatch(MemberUrl::isSecure)) {
+      return true;
+    }
+    return session != null
+        && (!tls.secure(new HttpClientOptions()).isVerifyHost()
+            || memberUrls.stream().anyMatch(url -> Connector.isCertifiedFor(session, url)));
   }
 
   static PeerWelcome refusal(Refusal refusal, String text) {

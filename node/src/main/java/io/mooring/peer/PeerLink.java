@@ -1,65 +1,48 @@
 package io.mooring.peer;
 
-import io.mooring.api.internalpb.PeerBatch;
-import io.mooring.api.internalpb.PeerFrame;
-import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.eventloop.Loop;
+import io.mooring.dial.ConnectFailure;
+import io.mooring.peer.PeerDialer.Target;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.mooring.raft.core.Message;
-import java.net.ConnectException;
 import java.net.URI;
-import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends Raft messages to one other member over a stream that reconnects by itself. Confined to the
- * raft loop.
+ * Sends Raft messages to one other member. It is enough that either of the two can connect:
  *
  * <pre>
- *   WAITING --delay--> CONNECTING --welcome--> OPEN
- *      ^                   |                    |
- *      +----- failed ------+---- disconnected --+        any --close--> CLOSED
+ *   dialed stream    on a connection that the {@link PeerDialer} has opened
+ *   reverse stream   on a connection that the member has opened for this purpose, see {@link
+ *                    ReverseOffer}; the dialer goes on, and its stream replaces this one
  * </pre>
  *
  * <p>While the link connects, messages wait in its outbox. When connecting fails or the stream
- * breaks, the outbox is emptied and Raft learns that the member is unreachable. Each attempt has a
- * number; callbacks of an earlier attempt are ignored.
+ * breaks, the outbox is emptied and Raft learns that the member is unreachable. Confined to the
+ * raft loop.
  */
-final class PeerLink {
+final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-  private enum State {
-    WAITING,
-    CONNECTING,
-    OPEN,
-    CLOSED
-  }
-
   private final PeerNetwork network;
-  private final Loop loop;
-  private final PeerIdentity self;
-  private final PeerConfig config;
-  private final PeerEvents events;
   private final long memberId;
   private final PeerMeter meter;
   private final PeerClient client;
+  private final PeerDialer dialer;
   private final Outbox outbox;
-  private final LivenessTimer liveness;
-  private final Backoff backoff;
 
-  private List<URI> urls;
-  private int attempt;
-  private State state = State.WAITING;
-  private @Nullable FrameChannel stream;
+  private @Nullable OutgoingStream stream;
 
-  /** Attempts in a row that the machine of the member has refused. */
-  private int refusedAttempts;
+  /** Null unless the stream is a dialed one. */
+  private @Nullable ReverseOffer offer;
+
+  /** The process that has greeted as the member last, see {@link PeerIdentity#process}; or 0. */
+  private long sender;
+
+  private boolean closed;
 
   /** Whether Raft knows already that the member is unreachable. */
   private boolean unreachableReported;
@@ -67,34 +50,45 @@ final class PeerLink {
   /** When the link opened, by the loop's clock; 0 when it is not open. Any thread reads it. */
   private volatile long openSinceNs;
 
+  /** The URL of a dialed stream, unless the member table has it. Any thread reads it. */
+  private volatile @Nullable List<URI> movedTo;
+
   PeerLink(PeerNetwork network, long memberId, List<URI> urls) {
     this.network = network;
-    this.loop = network.raftLoop();
-    this.self = network.self();
-    this.config = network.config();
-    this.events = network.events();
     this.memberId = memberId;
-    this.urls = urls;
     this.meter = network.meter(memberId);
-    this.outbox = new Outbox(config.maxOutboxBytes());
-    this.liveness = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
-    this.backoff = new Backoff(config.minBackoffNs(), config.maxBackoffNs(), network.random());
+    this.outbox = new Outbox(network.config().maxOutboxBytes());
     this.client = network.newClient(network.warnings());
+    this.dialer = new PeerDialer(network, memberId, urls, client, this);
   }
 
   /** Connects, and reconnects until the link is closed. */
   void start() {
-    connect();
+    dialer.start();
+  }
+
+  /** The member's URLs according to the table. */
+  List<URI> urls() {
+    return dialer.urls();
   }
 
   /** Replaces the member's URLs, for the next attempt; an open stream stays. */
-  void setUrls(List<URI> newUrls) {
-    urls = newUrls;
+  void setUrls(List<URI> urls) {
+    dialer.setUrls(urls);
+    List<URI> moved = movedTo;
+    if (moved != null && urls.containsAll(moved)) {
+      movedTo = null;
+    }
   }
 
   /** Returns when the link opened, by the loop's clock, or 0 when it is not open. Any thread. */
   long openSinceNs() {
     return openSinceNs;
+  }
+
+  /** Returns the URL at which the member answers instead of its own, or null. Any thread. */
+  @Nullable List<URI> movedTo() {
+    return movedTo;
   }
 
   /**
@@ -103,7 +97,7 @@ final class PeerLink {
    * #flush}.
    */
   void send(Message message) {
-    boolean accepted = state != State.WAITING && state != State.CLOSED && outbox.offer(message);
+    boolean accepted = (stream != null || dialer.isConnecting()) && outbox.offer(message);
     if (!accepted) {
       meter.sentFailures.increment();
       reportUnreachable();
@@ -112,188 +106,131 @@ final class PeerLink {
 
   /** Writes messages of the outbox to the stream until its queue is full. */
   void flush() {
-    FrameChannel open = stream;
-    if (state != State.OPEN || open == null) {
-      return;
+    OutgoingStream open = stream;
+    if (open != null) {
+      unreachableReported = false;
+      open.write(outbox);
     }
-    while (!outbox.isEmpty() && !open.isFull()) {
-      PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
-      meter.sentBytes.add(frame.getSerializedSize());
-      open.write(frame);
-    }
-    unreachableReported = false;
   }
 
   /** Closes the link for good. */
   void close() {
-    if (state != State.CLOSED) {
-      enter(State.CLOSED);
-      dropStream();
-      client.close();
-    }
-  }
-
-  private void connect() {
-    if (state == State.CLOSED) {
-      return;
-    }
-    enter(State.CONNECTING);
-    attempt++;
-    int current = attempt;
-    URI url = urls.get(current % urls.size());
-    loop.timer(config.connectTimeoutNs(), () -> connectTimedOut(current));
-    client
-        .upgrade(url)
-        .compose(network::takeOver)
-        .onSuccess(opened -> greet(current, opened))
-        .onFailure(cause -> disconnected(current, cause));
-  }
-
-  private void greet(int of, FrameChannel opened) {
-    if (of != attempt || state != State.CONNECTING) {
-      opened.close();
-      return;
-    }
-    stream = opened;
-    opened.open(new Responses(of));
-    opened.write(PeerFrame.newBuilder().setGreeting(self.greeting(memberId)).build());
-  }
-
-  /** The events of one attempt's stream. */
-  private final class Responses implements FrameChannel.Listener {
-    private final int of;
-
-    Responses(int of) {
-      this.of = of;
-    }
-
-    @Override
-    public void received(PeerFrame frame) {
-      switch (frame.getBodyCase()) {
-        case WELCOME -> welcomed(of, frame.getWelcome());
-        case PONG -> {
-          meter.roundTripsNs().record(Math.max(0, loop.nowNs() - frame.getPong()));
-          liveness.reset();
-        }
-        case RECEIVING -> liveness.reset();
-        case GREETING, BATCH, PING, BODY_NOT_SET -> unreadable();
-      }
-    }
-
-    @Override
-    public void unreadable() {
-      closed(new PeerUnavailableException("its response cannot be read"));
-    }
-
-    @Override
-    public void closed(Throwable cause) {
-      disconnected(of, cause);
-    }
-
-    @Override
-    public void drained() {
-      flush();
-    }
-  }
-
-  private void welcomed(int of, PeerWelcome welcome) {
-    if (welcome.getRefusal() != PeerWelcome.Refusal.NONE) {
-      refused(of, welcome); // an open stream, too, when this member has been removed or replaced
-      return;
-    }
-    if (state != State.CONNECTING) {
-      return;
-    }
-    LOG.info("connected to member {}, version {}", events.name(memberId), welcome.getVersion());
-    backoff.reset();
-    unreachableReported = false;
-    liveness.reset();
-    openSinceNs = loop.nowNs();
-    enter(State.OPEN);
-    schedulePing(of);
-    flush();
-  }
-
-  private void refused(int of, PeerWelcome welcome) {
-    network
-        .warnings()
-        .warn("member " + events.name(memberId) + " refuses this member: " + welcome.getText());
-    disconnected(of, new PeerUnavailableException("refused: " + welcome.getText()));
-    if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
-      events.removed();
-    }
-  }
-
-  private void connectTimedOut(int of) {
-    if (of == attempt && state == State.CONNECTING) {
-      disconnected(of, new PeerUnavailableException("no welcome in time"));
-    }
+    closed = true;
+    dialer.stop();
+    dropStream();
+    client.close();
   }
 
   /**
-   * A connection whose other end vanished still accepts what is written to it, and after a
-   * partition TCP may wait for minutes before it retransmits. Pings detect this: without a response
-   * the link reconnects.
+   * Learns that a process has begun to send as the member. The routes that an earlier one has
+   * chosen, a reverse stream or a URL of its own, do not lead to the member any more.
    */
-  private void schedulePing(int of) {
-    loop.timer(config.pingIntervalNs(), () -> ping(of));
+  void greeted(long process) {
+    boolean replaced = sender != 0 && process != sender;
+    sender = process;
+    if (replaced && stream == null) {
+      dialer.restart();
+    } else if (replaced && (offer == null || movedTo != null)) {
+      broken(new PeerUnavailableException("another process has taken its place"));
+    }
+    dialer.hurry();
   }
 
-  private void ping(int of) {
-    FrameChannel open = stream;
-    if (of != attempt || state != State.OPEN || open == null) {
+  /**
+   * Uses a connection of the member for a reverse stream, unless there is a dialed one.
+   *
+   * @param process the one that has opened the connection, see {@link PeerIdentity#process}
+   */
+  void reverse(FrameChannel channel, long process) {
+    if (offer != null) {
+      channel.close();
       return;
     }
-    if (liveness.tick()) {
-      disconnected(
-          of,
-          new PeerUnavailableException(
-              "no response for " + TimeUnit.NANOSECONDS.toMillis(config.linkTimeoutNs()) + " ms"));
-      return;
-    }
-    open.write(PeerFrame.newBuilder().setPing(loop.nowNs()).build());
-    schedulePing(of);
+    OutgoingStream.greet(network, memberId, "on its own connection", channel)
+        .onSuccess(
+            welcomed -> {
+              if (closed || offer != null || !network.sessions().isCurrent(memberId, process)) {
+                welcomed.close();
+              } else {
+                sender = process;
+                use(welcomed);
+              }
+            });
   }
 
-  private void disconnected(int of, Throwable cause) {
-    if (of != attempt || state == State.WAITING || state == State.CLOSED) {
+  @Override
+  public void connected(OutgoingStream dialed, Target target) {
+    offer = new ReverseOffer(network, memberId, client, target);
+    if (!urls().contains(target.url())) {
+      movedTo = List.of(target.url());
+      LOG.warn(
+          "member {} answers at {} instead of its peer URLs {}; correct them with member update",
+          network.name(memberId),
+          target.url(),
+          urls());
+    }
+    use(dialed);
+  }
+
+  @Override
+  public void failed() {
+    if (stream == null) {
+      outbox.clear();
+      reportUnreachable();
+    }
+  }
+
+  @Override
+  public void drained() {
+    flush();
+  }
+
+  @Override
+  public void pinged() {
+    if (offer != null) {
+      offer.tick();
+    }
+  }
+
+  @Override
+  public void broken(Throwable cause) {
+    OutgoingStream lost = stream;
+    if (lost == null) {
       return;
     }
-    if (state == State.OPEN) {
-      meter.disconnects.increment();
-      LOG.warn("lost the connection to member {}: {}", events.name(memberId), cause.getMessage());
-    } else {
-      LOG.debug("cannot connect to member {}: {}", events.name(memberId), cause.getMessage());
-    }
-    enter(State.WAITING);
+    meter.disconnects.increment();
+    LOG.warn(
+        "lost the connection to member {} {}: {}",
+        network.name(memberId),
+        lost.route(),
+        ConnectFailure.reason(cause));
     dropStream();
     reportUnreachable();
-    refusedAttempts = isRefusedByMachine(cause) ? refusedAttempts + 1 : 0;
-    if (refusedAttempts >= urls.size() && !network.receivesFrom(memberId)) {
-      events.seemsDown(memberId);
-    }
-    loop.timer(backoff.nextDelayNs(), this::connect);
+    dialer.restart();
   }
 
-  /** Whether a machine has answered that no process listens on the port. */
-  private static boolean isRefusedByMachine(Throwable cause) {
-    String text = cause.getMessage();
-    return cause instanceof ConnectException
-        && text != null
-        && text.toLowerCase(Locale.ROOT).contains("connection refused");
-  }
-
-  private void enter(State next) {
-    state = next;
-    meter.active = next == State.OPEN;
-    if (next != State.OPEN) {
-      openSinceNs = 0;
+  private void use(OutgoingStream welcomed) {
+    LOG.info(
+        "connected to member {} {}, version {}",
+        network.name(memberId),
+        welcomed.route(),
+        welcomed.version());
+    if (stream == null) {
+      openSinceNs = network.raftLoop().nowNs();
+    } else {
+      stream.retire();
     }
+    stream = welcomed;
+    welcomed.start(this);
+    flush();
   }
 
   private void dropStream() {
-    FrameChannel old = stream;
+    OutgoingStream old = stream;
     stream = null;
+    offer = null;
+    movedTo = null;
+    openSinceNs = 0;
     outbox.clear();
     if (old != null) {
       old.close();
@@ -304,63 +241,7 @@ final class PeerLink {
   private void reportUnreachable() {
     if (!unreachableReported) {
       unreachableReported = true;
-      events.unreachable(memberId);
-    }
-  }
-
-  /** Messages that wait for the stream, limited in bytes. */
-  private static final class Outbox {
-
-    private final long maxBytes;
-    private final ArrayDeque<Message> messages = new ArrayDeque<>();
-    private long bytes;
-
-    Outbox(long maxBytes) {
-      this.maxBytes = maxBytes;
-    }
-
-    /**
-     * Adds a message. A single message may exceed the limit.
-     *
-     * @return false when the outbox is full
-     */
-    boolean offer(Message message) {
-      long size = message.sizeBytes();
-      if (bytes + size > maxBytes && !messages.isEmpty()) {
-        return false;
-      }
-      bytes += size;
-      messages.add(message);
-      return true;
-    }
-
-    boolean isEmpty() {
-      return messages.isEmpty();
-    }
-
-    void clear() {
-      messages.clear();
-      bytes = 0;
-    }
-
-    /**
-     * Removes the oldest messages, as many as belong in one frame.
-     *
-     * @param batchBytes size that the frame keeps to, unless its first message is larger
-     */
-    PeerBatch poll(long batchBytes) {
-      PeerBatch.Builder batch = PeerBatch.newBuilder();
-      long polledBytes = 0;
-      while (!messages.isEmpty()) {
-        long size = messages.getFirst().sizeBytes();
-        if (polledBytes > 0 && polledBytes + size > batchBytes) {
-          break;
-        }
-        polledBytes += size;
-        batch.addMessages(MessageCodec.encode(messages.removeFirst()));
-      }
-      bytes -= polledBytes;
-      return batch.build();
+      network.events().unreachable(memberId);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.mooring.base.Histogram;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 
 /** Counters and times of the traffic with one other member, for metrics. Any thread. */
 public final class PeerMeter {
@@ -20,9 +21,11 @@ public final class PeerMeter {
       Histogram.doubling(FIRST_ROUND_TRIP_BOUND_NS, ROUND_TRIP_BOUNDS);
   private final SnapshotMeter snapshotsSent = new SnapshotMeter();
   private final SnapshotMeter snapshotsReceived = new SnapshotMeter();
-  volatile boolean active;
+  private final BooleanSupplier active;
 
-  PeerMeter() {}
+  PeerMeter(BooleanSupplier active) {
+    this.active = active;
+  }
 
   /** Bytes of Raft messages written to the stream. */
   public long sentBytes() {
@@ -64,9 +67,9 @@ public final class PeerMeter {
     return snapshotsReceived;
   }
 
-  /** Whether the stream to the member is open. */
+  /** Whether messages travel to the member and back. */
   public boolean isActive() {
-    return active;
+    return active.getAsBoolean();
   }
 
   /** Counters and times of whole snapshots in one direction. Any thread. */

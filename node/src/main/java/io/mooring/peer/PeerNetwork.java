@@ -5,6 +5,7 @@ import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.dial.HostResolver;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
@@ -51,6 +52,7 @@ public final class PeerNetwork {
   private final PeerIdentity self;
   private final PeerConfig config;
   private final PeerEvents events;
+  private final HostResolver resolver;
   private final Random random;
   private final Mailbox<List<Message>> outgoing;
   private final PeerWarnings warnings;
@@ -67,7 +69,7 @@ public final class PeerNetwork {
 
   private final Map<Long, PeerMeter> meters = new ConcurrentHashMap<>();
 
-  private final PeerMeter strangers = new PeerMeter();
+  private final PeerMeter strangers = new PeerMeter(() -> false);
 
   /** Both loops add the members that have greeted them. */
   private final Map<Long, List<URI>> guests = new ConcurrentHashMap<>();
@@ -89,6 +91,18 @@ public final class PeerNetwork {
       PeerConfig config,
       PeerEvents events,
       PeerRequestHandler requests) {
+    this(raftLoop, peerLoop, self, config, events, requests, HostResolver.SYSTEM);
+  }
+
+  PeerNetwork(
+      VertxLoop raftLoop,
+      VertxLoop peerLoop,
+      PeerIdentity self,
+      PeerConfig config,
+      PeerEvents events,
+      PeerRequestHandler requests,
+      HostResolver resolver) {
+    this.resolver = resolver;
     this.loop = raftLoop;
     this.peerLoop = peerLoop;
     this.self = self;
@@ -161,7 +175,7 @@ public final class PeerNetwork {
     Promise<LeaderAnswer> answer = caller.promise();
     caller.execute(
         () -> {
-          List<URI> urls = addresses.urls().get(memberId);
+          List<URI> urls = callUrls(memberId);
           Future<LeaderAnswer> asked =
               urls == null || closed
                   ? Future.failedFuture(
@@ -179,13 +193,18 @@ public final class PeerNetwork {
   }
 
   /**
-   * Returns how long the stream to a member has been open, in nanoseconds; negative when it is not
-   * open. Any thread.
+   * Returns for how long messages have been able to travel to a member and back, in nanoseconds;
+   * negative while the stream of either direction is down. Any thread.
    */
   public long connectedForNs(long memberId) {
     PeerLink link = links.get(memberId);
-    long since = link == null ? 0 : link.openSinceNs();
-    return since == 0 ? -1 : Math.max(0, loop.nowNs() - since);
+    long sendingSinceNs = link == null ? 0 : link.openSinceNs();
+    long receivingSinceNs = sessions.receivingSinceNs(memberId);
+    if (sendingSinceNs == 0 || receivingSinceNs == 0) {
+      return -1;
+    }
+    long nowNs = loop.nowNs();
+    return Math.max(0, Math.min(nowNs - sendingSinceNs, nowNs - receivingSinceNs));
   }
 
   /** Closes every link. Any thread. */
@@ -257,14 +276,21 @@ public final class PeerNetwork {
 
   // For the classes of this package, on the raft loop.
 
-  /** Begins to receive Raft messages on a connection that another process has opened. */
-  void receive(FrameChannel channel) {
-    new PeerReceiver(this, sessions, channel).start();
+  /** Begins to read a connection that another process has opened. */
+  void accepted(FrameChannel channel, boolean reverse) {
+    if (reverse) {
+      new ReverseAcceptor(this, channel).start();
+    } else {
+      new PeerReceiver(this, channel, PeerReceiver.ANY_MEMBER).start();
+    }
   }
 
-  /** Returns whether Raft messages of a member can arrive now. */
-  boolean receivesFrom(long memberId) {
-    return sessions.receivesFrom(memberId);
+  @Nullable PeerLink link(long memberId) {
+    return links.get(memberId);
+  }
+
+  PeerSessions sessions() {
+    return sessions;
   }
 
   PeerEvents events() {
@@ -328,6 +354,19 @@ public final class PeerNetwork {
         : null;
   }
 
+  /** Returns where calls of gRPC reach a member; null when the table does not list it. */
+  @Nullable List<URI> callUrls(long memberId) {
+    List<URI> listed = addresses.urls().get(memberId);
+    PeerLink link = links.get(memberId);
+    List<URI> movedTo = link == null ? null : link.movedTo();
+    return listed == null || movedTo == null ? listed : movedTo;
+  }
+
+  /** Returns the URLs at which the other members look for this one. */
+  List<URI> ownUrls() {
+    return addresses.urls().getOrDefault(self.memberId(), self.peerUrls());
+  }
+
   PeerAddresses addresses() {
     return addresses;
   }
@@ -335,7 +374,9 @@ public final class PeerNetwork {
   /** Returns the meter of a member. Anyone may greet as any other one; all of those share one. */
   PeerMeter meter(long memberId) {
     boolean known = guests.containsKey(memberId) || addresses.urls().containsKey(memberId);
-    return known ? meters.computeIfAbsent(memberId, id -> new PeerMeter()) : strangers;
+    return known
+        ? meters.computeIfAbsent(memberId, id -> new PeerMeter(() -> connectedForNs(id) >= 0))
+        : strangers;
   }
 
   /** Returns a member's name and id for log messages. */
@@ -347,6 +388,7 @@ public final class PeerNetwork {
     return new PeerClient(
         loop.context().owner(),
         self.tls(),
+        resolver,
         ofItsLoop,
         config.maxFrameBytes(),
         config.connectTimeoutNs());

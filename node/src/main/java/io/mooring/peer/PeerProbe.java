@@ -2,6 +2,7 @@ package io.mooring.peer;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.dial.HostResolver;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.tls.Tls;
 import io.vertx.core.Future;
@@ -37,7 +38,12 @@ public final class PeerProbe {
         () -> {
           PeerClient client =
               new PeerClient(
-                  loop.context().owner(), tls, new PeerWarnings(loop), MAX_ANSWER_BYTES, timeoutNs);
+                  loop.context().owner(),
+                  tls,
+                  HostResolver.SYSTEM,
+                  new PeerWarnings(loop),
+                  MAX_ANSWER_BYTES,
+                  timeoutNs);
           List<Future<ClusterDescription>> asked = new ArrayList<>();
           for (URI url : urls) {
             asked.add(askOne(loop, client, url, timeoutNs));

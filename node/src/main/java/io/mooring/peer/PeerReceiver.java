@@ -7,8 +7,11 @@ import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.raft.core.Message;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,23 +24,36 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerReceiver.class);
 
+  /** The sender on a connection that another process has opened. */
+  static final long ANY_MEMBER = 0;
+
   private final PeerNetwork network;
   private final PeerSessions sessions;
   private final FrameChannel channel;
   private final PeerConfig config;
   private final LivenessTimer liveness;
+  private List<URI> greetedUrls = List.of();
   private boolean greeted;
   private boolean ended;
+
+  /** Any thread reads it. */
+  private volatile boolean seemsDead;
 
   /** Whether a ping has arrived in the current interval. */
   private boolean pinged;
 
-  /** The sender; 0 before its greeting. */
+  /** The sender; {@link #ANY_MEMBER} while it is unknown. */
   private long memberId;
 
-  PeerReceiver(PeerNetwork network, PeerSessions sessions, FrameChannel channel) {
+  /**
+   * Creates a receiver.
+   *
+   * @param memberId the member to which this one has opened the connection, or {@link #ANY_MEMBER}
+   */
+  PeerReceiver(PeerNetwork network, FrameChannel channel, long memberId) {
     this.network = network;
-    this.sessions = sessions;
+    this.sessions = network.sessions();
+    this.memberId = memberId;
     this.channel = channel;
     this.config = network.config();
     this.liveness = new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
@@ -101,12 +117,24 @@ final class PeerReceiver implements FrameChannel.Listener {
       return;
     }
     pinged = false;
+    seemsDead =
+        ended || liveness.missedIntervals() >= config.linkTimeoutNs() / config.pingIntervalNs();
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
-  /** Returns whether the stream has ended, or its sender would have reconnected by now. */
+  /** Returns whether the stream has ended, or its sender would have reconnected. Any thread. */
   boolean seemsDead() {
-    return ended || liveness.missedIntervals() >= config.linkTimeoutNs() / config.pingIntervalNs();
+    return seemsDead;
+  }
+
+  /** The peer URLs in the greeting of the sender. */
+  List<URI> greetedUrls() {
+    return greetedUrls;
+  }
+
+  /** See {@link FrameChannel#tlsSession}. */
+  @Nullable SSLSession tlsSession() {
+    return channel.tlsSession();
   }
 
   /** Drops the response if the sender has not read the earlier ones. */
@@ -121,6 +149,11 @@ final class PeerReceiver implements FrameChannel.Listener {
       malformed("a second greeting");
       return;
     }
+    if (memberId != ANY_MEMBER && greeting.getFrom() != memberId) {
+      malformed("a greeting of another member than " + network.name(memberId));
+      return;
+    }
+    greetedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
     PeerWelcome answer = sessions.accept(greeting, this);
     if (answer.getRefusal() != Refusal.NONE) {
       network
@@ -187,12 +220,13 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private void refuse(PeerWelcome refusal) {
     end();
-    channel.closeAfter(
-        PeerFrame.newBuilder().setWelcome(refusal).build(), config.connectTimeoutNs());
+    channel.write(PeerFrame.newBuilder().setWelcome(refusal).build());
+    channel.closeAfter(config.connectTimeoutNs());
   }
 
   private void end() {
     ended = true;
+    seemsDead = true;
     if (greeted) {
       sessions.streamEnded(memberId, this);
     }

@@ -3,10 +3,12 @@ package io.mooring.peer;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.base.MemberUrl;
 import java.net.URI;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,21 +26,34 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>When the stream of the current process has ended or is silent, the new one is accepted at
  * once: after a power cut, a restarted member does not wait until its old stream times out.
- * Confined to the raft loop.
+ * Confined to the raft loop, except where a method says otherwise.
  */
 final class PeerSessions {
 
   private final PeerNetwork network;
-  private final Map<Long, Session> sessions = new HashMap<>();
+
+  /** Changed on the raft loop only; read by any thread. */
+  private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
   /**
    * A process that sends as a member.
    *
    * @param process see {@link PeerIdentity#process}
    * @param ownUrls whether it greeted with the peer URLs that the member table has
-   * @param stream its newest stream
+   * @param sinceNs since when it has had a stream that is not silent
+   * @param streams not empty, the newest last; several while it changes to another connection
    */
-  private record Session(long process, boolean ownUrls, PeerReceiver stream) {}
+  private record Session(long process, boolean ownUrls, long sinceNs, List<PeerReceiver> streams) {
+
+    boolean isAlive() {
+      for (int i = 0; i < streams.size(); i++) {
+        if (!streams.get(i).seemsDead()) {
+          return true;
+        }
+      }
+      return false;
+    }
+  }
 
   PeerSessions(PeerNetwork network) {
     this.network = network;
@@ -72,32 +87,77 @@ final class PeerSessions {
     boolean ownUrls = PeerAddresses.reachable(greeting.getPeerUrlsList()).equals(memberUrls);
     Session current = sessions.get(memberId);
     long process = greeting.getProcess();
+    long sinceNs = network.raftLoop().nowNs();
+    List<PeerReceiver> streams = new ArrayList<>();
     if (current != null && current.process != process && process != 0) {
       String duplicate =
           "member "
               + Long.toHexString(memberId)
               + " is here already, from another process;"
               + " does one of them run on a copy of its data?";
-      if (!current.stream.seemsDead() && (current.ownUrls || !ownUrls)) {
+      if (current.isAlive() && (current.ownUrls || !ownUrls)) {
         return duplicate;
       }
-      current.stream.replaced(duplicate);
+      current.streams.forEach(old -> old.replaced(duplicate));
+    } else if (current != null) {
+      sinceNs = current.isAlive() ? current.sinceNs : sinceNs;
+      streams.addAll(current.streams);
     }
-    sessions.put(memberId, new Session(process, ownUrls, stream));
+    streams.add(stream);
+    sessions.put(memberId, new Session(process, ownUrls, sinceNs, streams));
+    PeerLink link = network.link(memberId);
+    if (link != null) {
+      link.greeted(process);
+    }
     return null;
   }
 
-  /** Ends the session of a stream that has ended, unless a newer stream has taken it over. */
+  /** Ends a session with its last stream. */
   void streamEnded(long memberId, PeerReceiver stream) {
-    Session session = sessions.get(memberId);
-    if (session != null && session.stream == stream) {
+    Session old = sessions.get(memberId);
+    if (old == null) {
+      return;
+    }
+    List<PeerReceiver> rest = old.streams.stream().filter(each -> each != stream).toList();
+    if (rest.isEmpty()) {
       sessions.remove(memberId);
+    } else {
+      sessions.put(memberId, new Session(old.process, old.ownUrls, old.sinceNs, rest));
     }
   }
 
   /** Returns whether a stream of Raft messages from a member is open and not silent. */
   boolean receivesFrom(long memberId) {
+    return receivingSinceNs(memberId) != 0;
+  }
+
+  /** Returns since when {@link #receivesFrom} holds, by the loop's clock, or else 0. Any thread. */
+  long receivingSinceNs(long memberId) {
     Session session = sessions.get(memberId);
-    return session != null && !session.stream.seemsDead();
+    return session != null && session.isAlive() ? session.sinceNs : 0;
+  }
+
+  /** Returns whether a process is the one that sends as a member. */
+  boolean isCurrent(long memberId, long process) {
+    Session session = sessions.get(memberId);
+    return session != null && session.process == process;
+  }
+
+  /**
+   * Returns the URLs at which a running member says it is, if messages for it may go there: it has
+   * proven its identity, and they do not give up TLS.
+   *
+   * @param memberUrls its URLs according to the member table
+   */
+  List<URI> announcedUrls(long memberId, List<URI> memberUrls) {
+    Session session = sessions.get(memberId);
+    if (session == null || !session.isAlive()) {
+      return List.of();
+    }
+    boolean needsTls = memberUrls.stream().allMatch(MemberUrl::isSecure);
+    PeerReceiver newest = session.streams.get(session.streams.size() - 1);
+    return network.self().recognizes(newest.tlsSession(), memberUrls)
+        ? newest.greetedUrls().stream().filter(url -> !needsTls || MemberUrl.isSecure(url)).toList()
+        : List.of();
   }
 }

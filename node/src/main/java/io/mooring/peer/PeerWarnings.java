@@ -44,4 +44,9 @@ final class PeerWarnings {
     loggedAtNs.put(text, nowNs);
     LOG.warn("{}", text);
   }
+
+  /** Makes every text news again, because the trouble is over. */
+  void forget() {
+    loggedAtNs.clear();
+  }
 }

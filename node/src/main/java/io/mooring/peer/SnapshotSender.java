@@ -5,6 +5,7 @@ import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferEnd;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
+import io.mooring.dial.ConnectFailure;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +73,7 @@ final class SnapshotSender {
 
   /** Starts or queues a transfer; see {@link PeerNetwork#sendSnapshot}. */
   void send(long memberId, long term, SnapshotSource source, Runnable ended) {
-    List<URI> urls = network.addresses().urls().get(memberId);
+    List<URI> urls = network.callUrls(memberId);
     if (closed || urls == null) {
       ended.run();
       return;
@@ -305,18 +307,23 @@ final class SnapshotSender {
       private boolean delivered;
 
       void open() {
-        connect(0)
-            .onFailure(cause -> broken("it cannot be reached: " + cause.getMessage()))
+        // The member may have moved since the last connection.
+        List<URI> urls =
+            Objects.requireNonNullElse(network.callUrls(request.memberId), request.urls);
+        connect(urls, 0)
+            .onFailure(
+                cause ->
+                    broken("it cannot be reached at " + urls + ": " + ConnectFailure.reason(cause)))
             .onSuccess(this::connected);
       }
 
       /** Connects to the first URL that accepts the connection. */
-      private Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connect(int urlIndex) {
-        List<URI> urls = request.urls;
+      private Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connect(
+          List<URI> urls, int urlIndex) {
         Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connecting =
             client.request(urls.get(urlIndex), PeerGrpc.transferClient());
         return urlIndex + 1 < urls.size()
-            ? connecting.recover(cause -> connect(urlIndex + 1))
+            ? connecting.recover(cause -> connect(urls, urlIndex + 1))
             : connecting;
       }
 

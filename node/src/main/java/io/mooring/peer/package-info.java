@@ -2,6 +2,9 @@
  * The network between members: one stream of Raft messages to every other member, the listener for
  * their streams, requests to the leader, and the transfer of whole snapshots.
  *
+ * <p>For Raft's messages it is enough that one of two members can connect, see {@code PeerLink}. A
+ * request or a snapshot needs a connection from its sender.
+ *
  * <p>The streams of Raft messages run on the event loop of Raft, see {@code FrameChannel}. They
  * enter and leave Raft through bounded mailboxes; a message that finds a mailbox full is dropped,
  * because Raft sends again whatever matters. The listeners and all calls of gRPC, that is requests

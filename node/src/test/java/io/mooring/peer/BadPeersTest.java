@@ -158,7 +158,9 @@ class BadPeersTest {
       assertThat(log.take())
           .containsExactlyInAnyOrder(
               "WARN refused member 1: member 1 was removed from the cluster",
-              "WARN member 2 refuses this member: member 1 was removed from the cluster");
+              "WARN member 2 at "
+                  + two.url()
+                  + " refuses this member: member 1 was removed from the cluster");
     }
   }
 

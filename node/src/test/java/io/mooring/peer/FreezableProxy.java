@@ -6,6 +6,8 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
 import java.net.URI;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -19,6 +21,7 @@ public final class FreezableProxy {
 
   private final Queue<NetSocket> ends = new ConcurrentLinkedQueue<>();
   private final AtomicInteger connectionsClosedByTarget = new AtomicInteger();
+  private final Set<NetSocket> frozenEnds = ConcurrentHashMap.newKeySet();
   private volatile boolean frozen;
 
   public FreezableProxy(Vertx vertx, URI target) {
@@ -51,6 +54,11 @@ public final class FreezableProxy {
     frozen = true;
   }
 
+  /** Stops forwarding on the connections that are open. New ones work. */
+  void freezeOpenConnections() {
+    frozenEnds.addAll(ends);
+  }
+
   /** Closes the frozen connections and forwards on new ones again. */
   public void unfreeze() {
     frozen = false;
@@ -66,7 +74,7 @@ public final class FreezableProxy {
     ends.add(from);
     from.handler(
         bytes -> {
-          if (!frozen) {
+          if (!frozen && !frozenEnds.contains(from)) {
             to.write(bytes);
           }
         });

@@ -3,6 +3,8 @@ package io.mooring.peer;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.dial.HostResolver;
+import io.mooring.dial.TestHosts;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.raft.core.Message;
 import io.mooring.sim.ConfigBuilder;
@@ -11,6 +13,8 @@ import io.mooring.tls.TlsConfig;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.VertxInternal;
 import java.net.URI;
 import java.time.Instant;
@@ -22,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /** The peer networks of several members in one process, over real connections on free ports. */
 public final class PeerCluster implements AutoCloseable {
@@ -44,7 +49,10 @@ public final class PeerCluster implements AutoCloseable {
 
   public final Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(8));
   final Answers answers = new Answers();
+  final TestHosts hosts = new TestHosts();
+  private final HostResolver resolver = new HostResolver(hosts);
   private final PeerConfig config;
+  private long processes;
   private final List<Peer> members = new ArrayList<>();
 
   public PeerCluster() {
@@ -67,17 +75,30 @@ public final class PeerCluster implements AutoCloseable {
     final VertxLoop loop;
     final VertxLoop peerLoop;
     public PeerNetwork network;
+    final long process = ++processes;
+
+    /** False makes the listener behave like that of a version without reverse streams. */
+    volatile boolean knowsReverseStreams = true;
+
+    private final Tls tls;
     private HttpServer server;
     private int port;
 
-    Peer(long clusterId, long id) {
+    Peer(long clusterId, long id, Tls tls, @Nullable URI advertised) {
+      this.tls = tls;
       this.id = id;
       loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
       peerLoop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
       listen();
       PeerIdentity self =
-          new PeerIdentity(clusterId, id, "test", members.size() + 1, List.of(url()), NO_TLS);
-      network = new PeerNetwork(loop, peerLoop, self, config, this, answers);
+          new PeerIdentity(
+              clusterId,
+              id,
+              "test",
+              process,
+              List.of(advertised == null ? url() : advertised),
+              tls);
+      network = new PeerNetwork(loop, peerLoop, self, config, this, answers, resolver);
     }
 
     /** Binds the listener again on the same port. */
@@ -88,12 +109,23 @@ public final class PeerCluster implements AutoCloseable {
                   peerLoop.execute(
                       () ->
                           vertx
-                              .createHttpServer()
-                              .requestHandler(request -> network.endpoint().handle(request))
+                              .createHttpServer(
+                                  tls == NO_TLS
+                                      ? new HttpServerOptions()
+                                      : tls.secure(new HttpServerOptions()))
+                              .requestHandler(this::handle)
                               .listen(port, "127.0.0.1")
                               .onComplete(bound)));
       server = await(listening);
       port = server.actualPort();
+    }
+
+    private void handle(HttpServerRequest request) {
+      if (knowsReverseStreams || !request.path().equals(FrameChannel.REVERSE_PATH)) {
+        network.endpoint().handle(request);
+      } else {
+        request.response().setStatusCode(404).end();
+      }
     }
 
     /** Closes the listener and all its connections. */
@@ -109,7 +141,7 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     public URI url() {
-      return URI.create("http://127.0.0.1:" + port);
+      return URI.create((tls == NO_TLS ? "http" : "https") + "://127.0.0.1:" + port);
     }
 
     void send(Message... messages) {
@@ -161,7 +193,19 @@ public final class PeerCluster implements AutoCloseable {
   }
 
   public Peer member(long clusterId, long id) {
-    Peer made = new Peer(clusterId, id);
+    return add(new Peer(clusterId, id, NO_TLS, null));
+  }
+
+  /** Adds a member that greets with another URL than that of its listener. */
+  Peer member(long id, URI advertised) {
+    return member(id, NO_TLS, advertised);
+  }
+
+  Peer member(long id, Tls tls, @Nullable URI advertised) {
+    return add(new Peer(CLUSTER, id, tls, advertised));
+  }
+
+  private Peer add(Peer made) {
     members.add(made);
     return made;
   }

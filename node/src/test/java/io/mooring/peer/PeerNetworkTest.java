@@ -29,6 +29,7 @@ class PeerNetworkTest {
 
   private static final long SECOND_NS = 1_000_000_000;
   private static final Set<Long> NONE = Set.of();
+  private static final URI NOWHERE = URI.create("http://127.0.0.1:1");
 
   private final PeerCluster cluster = new PeerCluster();
 
@@ -81,8 +82,7 @@ class PeerNetworkTest {
     Peer two = cluster.member(2);
     cluster.connect(one, two);
     connected(one, two);
-    two.network.update(
-        new PeerAddresses(Map.of(3L, List.of(URI.create("http://127.0.0.1:1"))), NONE));
+    two.network.update(new PeerAddresses(Map.of(3L, List.of(NOWHERE)), NONE));
     await().until(() -> two.network.meters().containsKey(3L));
     two.send(new Message.Appended(2, 1, 7, 5));
     await().until(() -> !one.received.isEmpty());
@@ -93,8 +93,7 @@ class PeerNetworkTest {
   void aRequestFallsBackToTheNextUrl() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    URI nowhere = URI.create("http://127.0.0.1:1");
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(nowhere, two.url())), NONE));
+    one.network.update(new PeerAddresses(Map.of(2L, List.of(NOWHERE, two.url())), NONE));
     LeaderAsk ask =
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
     LeaderAnswer answer = PeerCluster.await(one.network.ask(one.loop, 2, ask, 20 * SECOND_NS));
@@ -164,8 +163,7 @@ class PeerNetworkTest {
   void requestsUseWhicheverUrlAcceptsThem() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    URI nowhere = URI.create("http://127.0.0.1:1");
-    for (List<URI> urls : List.of(List.of(nowhere, two.url()), List.of(two.url(), nowhere))) {
+    for (List<URI> urls : List.of(List.of(NOWHERE, two.url()), List.of(two.url(), NOWHERE))) {
       one.network.update(new PeerAddresses(Map.of(2L, urls), Set.of()));
       for (int i = 0; i < 3; i++) {
         LeaderAsk ask = LeaderAsk.getDefaultInstance();
@@ -175,7 +173,7 @@ class PeerNetworkTest {
         assertThat(cluster.answers.deadlineNs - beganNs).isBetween(15 * SECOND_NS, 40 * SECOND_NS);
       }
     }
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(nowhere, nowhere)), Set.of()));
+    one.network.update(new PeerAddresses(Map.of(2L, List.of(NOWHERE, NOWHERE)), Set.of()));
     assertThat(failed(one.network.ask(one.loop, 2, LeaderAsk.getDefaultInstance(), SECOND_NS)))
         .isTrue();
   }
@@ -219,6 +217,7 @@ class PeerNetworkTest {
     Peer two = cluster.member(2);
     cluster.connect(one, two);
     connected(one, two);
+    one.knowsReverseStreams = false;
     two.stopListening();
     await().until(() -> one.unreachable.contains(2L));
     assertThat(one.network.connectedForNs(2)).isNegative();
@@ -287,14 +286,13 @@ class PeerNetworkTest {
   void aLinkTriesEveryUrlOfAMember() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    URI nowhere = URI.create("http://127.0.0.1:1");
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(nowhere, two.url())), Set.of()));
+    one.network.update(new PeerAddresses(Map.of(2L, List.of(NOWHERE, two.url())), Set.of()));
     await().until(() -> one.network.connectedForNs(2) >= 0);
   }
 
   @Test
   void aLinkReconnectsWhenTheMemberIsSilent() {
-    Peer one = cluster.member(1);
+    Peer one = cluster.member(1, NOWHERE);
     Peer two = cluster.member(2);
     FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.url());
     one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
@@ -374,7 +372,7 @@ class PeerNetworkTest {
         .until(() -> copy.network.connectedForNs(2) < 0 && one.network.connectedForNs(2) >= 0);
     // While the original is away the copy is accepted, until the original returns to its address.
     one.network.update(new PeerAddresses(Map.of(), Set.of(2L)));
-    await().until(() -> copy.network.connectedForNs(2) >= 0);
+    await().until(() -> two.network.sessions().isCurrent(1, copy.process));
     one.network.update(all);
     await().until(() -> one.network.connectedForNs(2) >= 0);
     await().until(() -> copy.network.connectedForNs(2) < 0);

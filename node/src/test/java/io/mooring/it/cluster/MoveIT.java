@@ -53,13 +53,20 @@ class MoveIT {
   }
 
   @Test
-  void joiningMemberCanRestartBeforeOthersReachIt() {
+  void joiningMemberCanRestartAndNeedsNoConnectionFromTheOthers() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3)) {
       Etcdctl ctl = new Etcdctl(cluster.clientPorts());
       assertThat(ctl.run("put", "a", "1").lines()).containsExactly("OK");
       int joiner = cluster.announceLearner(0, Program.mooring("lmdb"));
       // The new member can connect to the others, but they cannot connect to it.
       cluster.net().refuse(joiner, true);
+      // Without a leader it learns the members, and receives no entry.
+      cluster.kill9(1);
+      cluster.kill9(2);
+      Awaitility.await()
+          .atMost(LIMIT)
+          .untilAsserted(
+              () -> assertThat(cluster.status(0)).returns(0L, StatusResponse::getLeader));
       for (int attempt = 0; attempt < 3; attempt++) {
         cluster.restart(joiner);
         Awaitility.await()
@@ -73,7 +80,8 @@ class MoveIT {
           cluster.kill9(joiner);
         }
       }
-      cluster.net().refuse(joiner, false);
+      cluster.restart(1);
+      cluster.restart(2);
       cluster.restart(joiner);
       cluster.awaitLeader();
       StatusResponse status = cluster.status(joiner);

@@ -1,0 +1,195 @@
+package io.mooring.peer;
+
+import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.eventloop.Loop;
+import io.mooring.peer.PeerGrpc.PeerUnavailableException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sending end of a stream of Raft messages, whichever member has opened its connection: the
+ * greeting, then messages and pings. {@link PeerReceiver} is the other end. Confined to the raft
+ * loop.
+ */
+final class OutgoingStream implements FrameChannel.Listener {
+
+  /** Receives the events of a stream that has been welcomed. */
+  interface Owner {
+
+    /** Reports that the stream is no longer full. */
+    void drained();
+
+    /** Reports that one more ping interval has passed. */
+    void pinged();
+
+    /** Reports the end of the stream, unless its owner has closed it. */
+    void broken(Throwable cause);
+  }
+
+  /** The other member has answered with a refusal, which has been logged. */
+  static final class RefusedException extends Exception {
+
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String text) {
+      super("refused: " + text, null, false, false);
+    }
+  }
+
+  private final PeerNetwork network;
+  private final Loop loop;
+  private final PeerConfig config;
+  private final long memberId;
+  private final String route;
+  private final FrameChannel channel;
+  private final PeerMeter meter;
+  private final LivenessTimer liveness;
+  private final Promise<OutgoingStream> welcomed = Promise.promise();
+
+  private @Nullable Owner owner;
+  private String version = "";
+  private boolean closed;
+
+  private OutgoingStream(PeerNetwork network, long memberId, String route, FrameChannel channel) {
+    this.network = network;
+    this.loop = network.raftLoop();
+    this.config = network.config();
+    this.memberId = memberId;
+    this.route = route;
+    this.channel = channel;
+    this.meter = network.meter(memberId);
+    this.liveness = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
+  }
+
+  /**
+   * Greets a member.
+   *
+   * @param route how the member is reached, for the log: "at URL"
+   * @return completes at the welcome; its listener calls {@link #start} or {@link #close} at once
+   */
+  static Future<OutgoingStream> greet(
+      PeerNetwork network, long memberId, String route, FrameChannel channel) {
+    OutgoingStream stream = new OutgoingStream(network, memberId, route, channel);
+    stream.loop.timer(stream.config.connectTimeoutNs(), stream::welcomeTimedOut);
+    channel.open(stream);
+    channel.write(PeerFrame.newBuilder().setGreeting(network.self().greeting(memberId)).build());
+    return stream.welcomed.future();
+  }
+
+  /** Begins to ping, and to report events. */
+  void start(Owner newOwner) {
+    owner = newOwner;
+    loop.timer(config.pingIntervalNs(), this::ping);
+  }
+
+  String route() {
+    return route;
+  }
+
+  /** Version of the other member's program. */
+  String version() {
+    return version;
+  }
+
+  /** Writes messages until the outbox is empty or the connection is full. */
+  void write(Outbox outbox) {
+    while (!outbox.isEmpty() && !channel.isFull()) {
+      PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
+      meter.sentBytes.add(frame.getSerializedSize());
+      channel.write(frame);
+    }
+  }
+
+  void close() {
+    closed = true;
+    channel.close();
+  }
+
+  /** Closes the stream after the messages that are on their way have had time to arrive. */
+  void retire() {
+    closed = true;
+    channel.closeAfter(config.connectTimeoutNs());
+  }
+
+  @Override
+  public void received(PeerFrame frame) {
+    switch (frame.getBodyCase()) {
+      case WELCOME -> welcome(frame.getWelcome());
+      case PONG -> {
+        meter.roundTripsNs().record(Math.max(0, loop.nowNs() - frame.getPong()));
+        liveness.reset();
+      }
+      case RECEIVING -> liveness.reset();
+      case GREETING, BATCH, PING, BODY_NOT_SET -> unreadable();
+    }
+  }
+
+  @Override
+  public void unreadable() {
+    closed(new PeerUnavailableException("its response cannot be read"));
+  }
+
+  @Override
+  public void closed(Throwable cause) {
+    if (closed) {
+      return;
+    }
+    close();
+    if (!welcomed.tryFail(cause) && owner != null) {
+      owner.broken(cause);
+    }
+  }
+
+  @Override
+  public void drained() {
+    if (owner != null) {
+      owner.drained();
+    }
+  }
+
+  /** An open stream is refused, too, when this member has been removed or replaced. */
+  private void welcome(PeerWelcome welcome) {
+    if (welcome.getRefusal() == PeerWelcome.Refusal.NONE) {
+      version = welcome.getVersion();
+      welcomed.tryComplete(this);
+      return;
+    }
+    network
+        .warnings()
+        .warn(
+            "member %s %s refuses this member: %s"
+                .formatted(network.name(memberId), route, welcome.getText()));
+    closed(new RefusedException(welcome.getText()));
+    if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
+      network.events().removed();
+    }
+  }
+
+  private void welcomeTimedOut() {
+    if (!welcomed.future().isComplete()) {
+      closed(new PeerUnavailableException("no welcome in time"));
+    }
+  }
+
+  /**
+   * A connection whose other end vanished still accepts what is written to it, and after a
+   * partition TCP may wait for minutes before it retransmits. Pings detect this.
+   */
+  private void ping() {
+    Owner current = owner;
+    if (closed || current == null) {
+      return;
+    }
+    if (liveness.tick()) {
+      long ms = TimeUnit.NANOSECONDS.toMillis(config.linkTimeoutNs());
+      closed(new PeerUnavailableException("no response for " + ms + " ms"));
+      return;
+    }
+    loop.timer(config.pingIntervalNs(), this::ping);
+    current.pinged();
+    channel.write(PeerFrame.newBuilder().setPing(loop.nowNs()).build());
+  }
+}

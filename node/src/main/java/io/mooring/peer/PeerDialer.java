@@ -1,0 +1,254 @@
+package io.mooring.peer;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.dial.ConnectFailure;
+import io.mooring.eventloop.Loop;
+import io.mooring.peer.PeerGrpc.PeerUnavailableException;
+import io.vertx.core.Future;
+import io.vertx.core.net.SocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects to one member until a stream is welcomed, and logs why that fails. Each attempt takes
+ * the next URL, resolves its name and tries all its addresses. The URLs of the member table come
+ * first, then those that a member which has moved announces in its greeting.
+ *
+ * <p>Each attempt has a number; callbacks of an earlier one are ignored. Confined to the raft loop.
+ */
+final class PeerDialer {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
+
+  /** Where a member has accepted a connection. */
+  record Target(URI url, SocketAddress address) {}
+
+  /** Receives the results of the attempts. */
+  interface Listener {
+
+    /** Hands over a stream. The dialer rests until it is {@linkplain #restart restarted}. */
+    void connected(OutgoingStream stream, Target target);
+
+    /** Reports that an attempt has failed or is overdue; the dialer goes on. */
+    void failed();
+  }
+
+  private enum State {
+    RESTING,
+    WAITING,
+    CONNECTING,
+    /** The name takes longer than a connection may. Giving up would never let it resolve. */
+    SLOW_LOOKUP
+  }
+
+  private final PeerNetwork network;
+  private final Loop loop;
+  private final PeerConfig config;
+  private final long memberId;
+  private final PeerClient client;
+  private final Listener listener;
+  private final Backoff backoff;
+  private final PeerWarnings warnings;
+
+  private List<URI> urls;
+  private State state = State.RESTING;
+  private int attempt;
+  private int nextUrl;
+  private long startedNs;
+  private @Nullable SocketAddress lastAddress;
+
+  /** Attempts in a row at the URLs of the table that the machine of the member has refused. */
+  private int refusedAttempts;
+
+  PeerDialer(
+      PeerNetwork network, long memberId, List<URI> urls, PeerClient client, Listener listener) {
+    this.network = network;
+    this.loop = network.raftLoop();
+    this.config = network.config();
+    this.memberId = memberId;
+    this.urls = urls;
+    this.client = client;
+    this.listener = listener;
+    this.backoff = new Backoff(config.minBackoffNs(), config.maxBackoffNs(), network.random());
+    this.warnings = new PeerWarnings(loop);
+  }
+
+  /** Makes the first attempt at once. */
+  void start() {
+    startedNs = loop.nowNs();
+    dial();
+  }
+
+  /** Begins again after the shortest delay, because a stream has broken. */
+  void restart() {
+    startedNs = loop.nowNs();
+    nextUrl = 0;
+    refusedAttempts = 0;
+    backoff.reset();
+    dialLater();
+  }
+
+  /** Skips the delay before the next attempt, because the member is known to run. */
+  void hurry() {
+    if (state == State.WAITING) {
+      dial();
+    }
+  }
+
+  void stop() {
+    attempt++;
+    state = State.RESTING;
+  }
+
+  /** The URLs of the member table. */
+  List<URI> urls() {
+    return urls;
+  }
+
+  void setUrls(List<URI> newUrls) {
+    boolean changed = !newUrls.equals(urls);
+    urls = newUrls;
+    if (changed && state != State.RESTING) {
+      restart();
+    }
+  }
+
+  /** Whether a stream may open so soon that messages should wait for it. */
+  boolean isConnecting() {
+    return state == State.CONNECTING;
+  }
+
+  private List<URI> candidates() {
+    List<URI> all = new ArrayList<>(urls);
+    network.sessions().announcedUrls(memberId, urls).stream()
+        .filter(url -> !urls.contains(url) && !network.self().peerUrls().contains(url))
+        .forEach(all::add);
+    return all;
+  }
+
+  private void dialLater() {
+    int of = ++attempt;
+    state = State.WAITING;
+    loop.timer(
+        backoff.nextDelayNs(),
+        () -> {
+          if (of == attempt) {
+            dial();
+          }
+        });
+  }
+
+  private void dial() {
+    int of = ++attempt;
+    state = State.CONNECTING;
+    List<URI> candidates = candidates();
+    int index = nextUrl < candidates.size() ? nextUrl : 0;
+    nextUrl = index + 1;
+    URI url = candidates.get(index);
+    Loop.Timer overdue = loop.timer(config.connectTimeoutNs(), () -> lookupOverdue(of, url));
+    client
+        .resolve(url)
+        .onComplete(
+            resolved -> {
+              overdue.cancel();
+              if (of != attempt) {
+                return;
+              }
+              if (resolved.succeeded()) {
+                connect(of, url, lastAddressFirst(resolved.result()), 0);
+              } else {
+                report(url, resolved.cause());
+                dialLater();
+              }
+            });
+  }
+
+  private void lookupOverdue(int of, URI url) {
+    if (of == attempt) {
+      state = State.SLOW_LOOKUP;
+      warn(url, "the lookup of " + MemberUrl.host(url) + " has no answer yet");
+      listener.failed();
+    }
+  }
+
+  /** Only the address at which the member ran can tell that its process has ended. */
+  private List<SocketAddress> lastAddressFirst(List<SocketAddress> addresses) {
+    List<SocketAddress> ordered = new ArrayList<>(addresses);
+    SocketAddress last = lastAddress;
+    if (last != null && ordered.remove(last)) {
+      ordered.add(0, last);
+    }
+    return ordered;
+  }
+
+  private void connect(int of, URI url, List<SocketAddress> addresses, int index) {
+    state = State.CONNECTING;
+    Target target = new Target(url, addresses.get(index));
+    client
+        .upgrade(url, target.address, FrameChannel.PATH)
+        .compose(network::takeOver)
+        .compose(channel -> greet(of, url, channel))
+        .onSuccess(stream -> welcomed(of, stream, target))
+        .onFailure(
+            cause -> {
+              if (of != attempt) {
+                return;
+              }
+              if (index == 0) {
+                report(url, cause);
+              } else {
+                listener.failed();
+              }
+              if (index + 1 < addresses.size()) {
+                connect(of, url, addresses, index + 1);
+              } else {
+                dialLater();
+              }
+            });
+  }
+
+  private Future<OutgoingStream> greet(int of, URI url, FrameChannel channel) {
+    if (of != attempt) {
+      channel.close();
+      return Future.failedFuture(new PeerUnavailableException("no longer needed"));
+    }
+    return OutgoingStream.greet(network, memberId, "at " + url, channel);
+  }
+
+  private void welcomed(int of, OutgoingStream stream, Target target) {
+    if (of != attempt) {
+      stream.close();
+      return;
+    }
+    state = State.RESTING;
+    lastAddress = target.address;
+    warnings.forget();
+    listener.connected(stream, target);
+  }
+
+  private void report(URI url, Throwable cause) {
+    listener.failed();
+    String reason = ConnectFailure.reason(cause);
+    LOG.debug("cannot connect to member {} at {}: {}", network.name(memberId), url, reason);
+    if (!urls.contains(url)) {
+      return; // often a stale setting, which matters only at the first start of a member
+    }
+    refusedAttempts = ConnectFailure.isRefused(cause) ? refusedAttempts + 1 : 0;
+    if (refusedAttempts >= urls.size() && !network.sessions().receivesFrom(memberId)) {
+      network.events().seemsDown(memberId);
+    }
+    // Members start one after another, so a short failure is no news.
+    boolean lasts = loop.nowNs() - startedNs >= config.linkTimeoutNs();
+    if (lasts && !(cause instanceof OutgoingStream.RefusedException)) {
+      warn(url, reason);
+    }
+  }
+
+  private void warn(URI url, String reason) {
+    warnings.warn("cannot reach member " + network.name(memberId) + " at " + url + ": " + reason);
+  }
+}

@@ -1,0 +1,81 @@
+package io.mooring.peer;
+
+import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a connection of a {@link ReverseOffer} may carry this member's messages. Its
+ * greeting must pass the checks of any other, and come from the process that sends as that member.
+ * Its TLS handshake must prove what a connection to the member's URL would. Confined to the raft
+ * loop.
+ */
+final class ReverseAcceptor implements FrameChannel.Listener {
+
+  private final PeerNetwork network;
+  private final FrameChannel channel;
+  private boolean decided;
+
+  ReverseAcceptor(PeerNetwork network, FrameChannel channel) {
+    this.network = network;
+    this.channel = channel;
+  }
+
+  void start() {
+    network.raftLoop().timer(network.config().connectTimeoutNs(), this::unreadable);
+    channel.open(this);
+  }
+
+  @Override
+  public void received(PeerFrame frame) {
+    if (!frame.hasGreeting()) {
+      unreadable();
+      return;
+    }
+    PeerGreeting greeting = frame.getGreeting();
+    PeerLink link = network.link(greeting.getFrom());
+    String fault = fault(greeting, link);
+    if (fault != null) {
+      refuse("member " + network.name(greeting.getFrom()) + ": " + fault);
+    } else if (link != null) {
+      decided = true;
+      link.reverse(channel, greeting.getProcess());
+    }
+  }
+
+  private @Nullable String fault(PeerGreeting greeting, @Nullable PeerLink link) {
+    PeerWelcome welcome = network.check(greeting);
+    if (welcome.getRefusal() != Refusal.NONE) {
+      return welcome.getText();
+    }
+    if (link == null) {
+      return "it has no peer URLs";
+    }
+    if (!network.sessions().isCurrent(greeting.getFrom(), greeting.getProcess())) {
+      return "its process is not the one that sends as this member";
+    }
+    return network.self().recognizes(channel.tlsSession(), link.urls())
+        ? null
+        : "it has shown no certificate for a host of its peer URLs " + link.urls();
+  }
+
+  @Override
+  public void unreadable() {
+    if (!decided) {
+      refuse("a process without a greeting");
+    }
+  }
+
+  @Override
+  public void closed(Throwable cause) {
+    decided = true;
+  }
+
+  private void refuse(String whoAndWhy) {
+    decided = true;
+    network.warnings().warn("refused to send on a connection of " + whoAndWhy);
+    channel.close();
+  }
+}

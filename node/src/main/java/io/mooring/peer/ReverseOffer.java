@@ -1,0 +1,92 @@
+package io.mooring.peer;
+
+import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.base.MemberUrl;
+import io.mooring.dial.ConnectFailure;
+import io.mooring.peer.PeerDialer.Target;
+import java.net.URI;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens a second connection to a member that this one reaches, but that does not connect in return:
+ * this member has moved, or a firewall lets only one direction through. After one greeting the two
+ * swap their roles, and the connection carries an ordinary stream:
+ *
+ * <pre>
+ *   this member                        the other member
+ *   GET /mooring/raft/reverse   ---->  101, or 404 from a version without reverse streams
+ *   greeting                    ---->  {@link ReverseAcceptor}
+ *   {@link PeerReceiver}        <----  greeting, messages and pings of its {@link OutgoingStream}
+ * </pre>
+ *
+ * <p>An instance lives as long as the dialed stream to the member. Confined to the raft loop.
+ */
+final class ReverseOffer {
+
+  private final PeerNetwork network;
+  private final long memberId;
+  private final PeerClient client;
+  private final Target target;
+
+  /** Expires when the member has not sent for so long that an operator should know. */
+  private final LivenessTimer silence;
+
+  private @Nullable PeerReceiver receiver;
+  private boolean connecting;
+  private boolean unsupported;
+  private String obstacle = "its log says why";
+
+  ReverseOffer(PeerNetwork network, long memberId, PeerClient client, Target target) {
+    this.network = network;
+    this.memberId = memberId;
+    this.client = client;
+    this.target = target;
+    this.silence =
+        new LivenessTimer(network.config().linkTimeoutNs(), network.config().pingIntervalNs());
+  }
+
+  /** Opens a connection if the member does not send. To be called once in each ping interval. */
+  void tick() {
+    if (network.sessions().receivesFrom(memberId)) {
+      silence.reset();
+      return;
+    }
+    List<URI> ownUrls = network.ownUrls();
+    if (!MemberUrl.isSecure(target.url()) && ownUrls.stream().allMatch(MemberUrl::isSecure)) {
+      obstacle = "this member accepts no messages without TLS, which " + target.url() + " lacks";
+    } else if (!unsupported && !connecting && (receiver == null || receiver.seemsDead())) {
+      connect();
+    }
+    if (silence.tick()) {
+      network
+          .warnings()
+          .warn(
+              "member %s cannot reach this member at %s: %s"
+                  .formatted(network.name(memberId), ownUrls, obstacle));
+    }
+  }
+
+  private void connect() {
+    connecting = true;
+    client
+        .upgrade(target.url(), target.address(), FrameChannel.REVERSE_PATH)
+        .compose(network::takeOver)
+        .onComplete(done -> connecting = false)
+        .onSuccess(this::offer)
+        .onFailure(
+            cause -> {
+              unsupported = cause instanceof PeerClient.NotUpgradedException;
+              obstacle =
+                  unsupported
+                      ? "its version can send only on connections that it opens itself"
+                      : "a connection for its messages failed: " + ConnectFailure.reason(cause);
+            });
+  }
+
+  private void offer(FrameChannel channel) {
+    receiver = new PeerReceiver(network, channel, memberId);
+    receiver.start();
+    channel.write(PeerFrame.newBuilder().setGreeting(network.self().greeting(memberId)).build());
+  }
+}
