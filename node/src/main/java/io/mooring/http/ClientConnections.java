@@ -60,6 +60,8 @@ public final class ClientConnections {
 
   private volatile int maxConnections;
 
+  private volatile boolean listening;
+
   /** Ports of the client listeners; connections to other ports are not counted. */
   private volatile Set<Integer> ports = Set.of();
 
@@ -159,6 +161,15 @@ public final class ClientConnections {
       LOG.debug("the limit on open files is unknown", e);
     }
     return Integer.MAX_VALUE;
+  }
+
+  /** Whether all client ports accept connections: not during the start, nor once a stop begins. */
+  public boolean listening() {
+    return listening;
+  }
+
+  void setListening(boolean value) {
+    listening = value;
   }
 
   /** Connections to the client ports that are open now. */

@@ -12,11 +12,14 @@ import java.util.function.Function;
 public final class ClientServer {
 
   private final Vertx vertx;
+  private final ClientConnections connections;
   private final List<Integer> ports;
   private final List<String> deployments;
 
-  private ClientServer(Vertx vertx, List<Integer> ports, List<String> deployments) {
+  private ClientServer(
+      Vertx vertx, ClientConnections connections, List<Integer> ports, List<String> deployments) {
     this.vertx = vertx;
+    this.connections = connections;
     this.ports = ports;
     this.deployments = deployments;
   }
@@ -45,11 +48,14 @@ public final class ClientServer {
     }
     return Future.join(deployed)
         .map(
-            all ->
-                new ClientServer(
-                    vertx,
-                    verticles.get(0).ports(),
-                    deployed.stream().map(Future::result).toList()))
+            all -> {
+              connections.setListening(true);
+              return new ClientServer(
+                  vertx,
+                  connections,
+                  verticles.get(0).ports(),
+                  deployed.stream().map(Future::result).toList());
+            })
         .recover(cause -> undeploy(vertx, deployed).transform(done -> Future.failedFuture(cause)));
   }
 
@@ -60,6 +66,7 @@ public final class ClientServer {
 
   /** Stops listening, waits up to 7 s for open calls, and closes every connection. */
   public Future<Void> stop() {
+    connections.setListening(false);
     return Future.join(deployments.stream().map(vertx::undeploy).toList()).mapEmpty();
   }
 

@@ -173,6 +173,11 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
         lines.append("[-]").append(label).append(" failed: ").append(fault).append('\n');
       }
     }
+    // This has no line while it passes, so that the list of a ready member is etcd's.
+    if (readiness && !probes.listening()) {
+      failed = true;
+      lines.append("[-]client_listeners failed: ").append(Probes.NOT_LISTENING).append('\n');
+    }
     if (failed) {
       respond(context, 503, TEXT, lines + "\n"); // Go adds an end of line to every error
     } else {

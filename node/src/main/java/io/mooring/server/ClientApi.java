@@ -74,6 +74,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /**
  * Builds the services of a member. Every client loop has its own services, made by {@link
@@ -167,7 +168,7 @@ final class ClientApi {
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
     NodeConfig.Http http = core.config().http();
-    Handler<HttpServerRequest> pages = httpOf(loop);
+    Handler<HttpServerRequest> pages = httpOf(loop, () -> true);
     if (http.gateway()) {
       pages = new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled(), pages);
     }
@@ -176,7 +177,7 @@ final class ClientApi {
 
   /** Builds the handler of the metrics URLs. Like etcd's, these have fewer pages. */
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
-    HttpRoutes routes = httpOf(loop);
+    HttpRoutes routes = httpOf(loop, core.loops().connections()::listening);
     return request -> {
       String path = request.path(); // null for a CONNECT of HTTP/2
       if (VersionPage.PATH.equals(path) || HttpRoutes.DEBUG_VARS.equals(path)) {
@@ -188,11 +189,11 @@ final class ClientApi {
   }
 
   /** Version, health, probes and metrics over HTTP/1.1. */
-  private HttpRoutes httpOf(VertxLoop loop) {
+  private HttpRoutes httpOf(VertxLoop loop, BooleanSupplier listening) {
     return new HttpRoutes(
         vertx,
         member,
-        new Probes(loop, member.memberId(), consensus, readerOf(loop), serviceStats),
+        new Probes(loop, member.memberId(), consensus, readerOf(loop), serviceStats, listening),
         new PrometheusPage(
             loop, core.metrics().registry(), core.metrics().countersWithoutTotal(), readers::offer),
         new DebugVariables(member.memberId(), consensus, consensus.links()));

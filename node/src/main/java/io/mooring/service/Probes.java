@@ -12,6 +12,7 @@ import io.mooring.read.RangeReader;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Checks the health of this member for {@code /health}, {@code /livez} and {@code /readyz}: whether
@@ -19,6 +20,9 @@ import java.util.Set;
  * authentication. One for each client loop.
  */
 public final class Probes {
+
+  /** Why a member is not ready while it starts or stops. Only the metrics URLs can report this. */
+  public static final String NOT_LISTENING = "the client URLs do not accept connections";
 
   private static final ByteString HEALTH_KEY = ByteString.copyFromUtf8("health");
   private static final RangeQuery TEST_READ =
@@ -29,15 +33,26 @@ public final class Probes {
   private final Consensus consensus;
   private final RangeReader reader;
   private final ServiceStats stats;
+  private final BooleanSupplier listening;
 
-  /** Creates the probes of a loop. */
+  /**
+   * Creates the probes of a loop.
+   *
+   * @param listening whether the client URLs accept connections; must not block
+   */
   public Probes(
-      Loop loop, long memberId, Consensus consensus, RangeReader reader, ServiceStats stats) {
+      Loop loop,
+      long memberId,
+      Consensus consensus,
+      RangeReader reader,
+      ServiceStats stats,
+      BooleanSupplier listening) {
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
     this.reader = reader;
     this.stats = stats;
+    this.listening = listening;
   }
 
   /** The single checks of {@code /livez} and {@code /readyz}. */
@@ -83,6 +98,11 @@ public final class Probes {
     };
   }
 
+  /** Whether the client URLs accept connections, without which the member is not ready. */
+  public boolean listening() {
+    return listening.getAsBoolean();
+  }
+
   /** Counts the result of a check of {@code /readyz}, or else of {@code /livez}. */
   public void record(boolean readiness, Check check, boolean passed) {
     stats.probed(readiness, check, passed);
@@ -92,7 +112,8 @@ public final class Probes {
    * Runs the check of {@code /health}.
    *
    * @param excludedAlarms names of alarms to ignore
-   * @param serializable whether a member without a leader counts as healthy
+   * @param serializable whether a member without a leader counts as healthy. That is a probe of
+   *     liveness, so a member that is starting or stopping passes it, too
    * @return what is wrong, or an empty text when the member is healthy
    */
   public Future<String> health(Set<String> excludedAlarms, boolean serializable) {
@@ -113,7 +134,14 @@ public final class Probes {
     if (!serializable && consensus.status().leaderId() == 0) {
       return Future.succeededFuture("RAFT NO LEADER");
     }
-    return testRead(serializable).map(fault -> fault.isEmpty() ? "" : "RANGE ERROR:" + fault);
+    return testRead(serializable)
+        .map(
+            fault -> {
+              if (!fault.isEmpty()) {
+                return "RANGE ERROR:" + fault;
+              }
+              return serializable || listening() ? "" : NOT_LISTENING;
+            });
   }
 
   /** Reads a key. Without a leader this ends with the server's own timeout and its text. */

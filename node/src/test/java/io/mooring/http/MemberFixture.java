@@ -197,7 +197,7 @@ public final class MemberFixture implements AutoCloseable {
     return new HttpRoutes(
         vertx,
         INFO,
-        new Probes(loop, INFO.memberId(), consensus, reader(loop), stats),
+        new Probes(loop, INFO.memberId(), consensus, reader(loop), stats, () -> true),
         accept -> Future.succeededFuture(new HttpRoutes.Page("text/plain", Buffer.buffer("m 1\n"))),
         new DebugVariables(INFO.memberId(), consensus, peers));
   }
