@@ -15,9 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param traffic what is served there
  * @param maxConcurrentStreams the calls that one connection may have open
  * @param tls null for plain connections
+ * @param alsoPlain whether plain connections are served beside TLS; see {@link OptionalTls}
  */
 public record ClientListener(
-    SocketAddress address, Traffic traffic, int maxConcurrentStreams, @Nullable Tls tls) {
+    SocketAddress address,
+    Traffic traffic,
+    int maxConcurrentStreams,
+    @Nullable Tls tls,
+    boolean alsoPlain) {
 
   /** Kinds of requests. The others are refused. */
   public enum Traffic {
@@ -37,7 +42,8 @@ public record ClientListener(
         SocketAddress.inetSocketAddress(port, host),
         Traffic.ALL,
         Limits.STREAMS_PER_CONNECTION,
-        null);
+        null,
+        false);
   }
 
   /** Returns the options of the listener's HTTP server. */
@@ -57,6 +63,6 @@ public record ClientListener(
                 .setMaxHeaderListSize(Limits.HEADERS_BYTES))
         .setHttp2ConnectionWindowSize(CONNECTION_WINDOW_BYTES)
         .setHttp2RstFloodMaxRstFramePerWindow(NO_RESET_LIMIT);
-    return tls == null ? options : tls.secure(options);
+    return tls == null || alsoPlain ? options : tls.secure(options);
   }
 }

@@ -22,6 +22,8 @@ import io.vertx.core.datagram.DatagramSocketOptions;
 import io.vertx.core.net.TcpConfig;
 import io.vertx.core.spi.transport.Transport;
 import java.net.SocketAddress;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +33,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Closes connections that begin with a TLS handshake on a port without TLS. Otherwise both sides
  * would wait for ever: the client for an answer to its ClientHello, and the HTTP/1 decoder for the
- * end of the request line. On a port with TLS, handshakes are limited by a {@link HandshakeLimit}.
- * One instance serves all listeners of a member. Any thread.
+ * end of the request line. A port with {@link OptionalTls} gets TLS for such connections. On a port
+ * with TLS, handshakes are limited by a {@link HandshakeLimit}. One instance serves all listeners
+ * of a member. Any thread.
  */
 public final class TlsOnPlaintextDetector {
 
@@ -43,6 +46,7 @@ public final class TlsOnPlaintextDetector {
 
   private final HandshakeLimit handshakes;
   private final ClientConnections connections;
+  private final List<OptionalTls> optional = new CopyOnWriteArrayList<>();
   private final LongAdder count = new LongAdder();
 
   /**
@@ -59,6 +63,11 @@ public final class TlsOnPlaintextDetector {
   /** Returns a transport that checks each accepted connection before the given one serves it. */
   public io.vertx.core.transport.Transport over(io.vertx.core.transport.Transport transport) {
     return new DetectingTransport(transport);
+  }
+
+  /** Serves TLS beside plain connections on an address. To be called before it is bound. */
+  public void offer(OptionalTls tls) {
+    optional.add(tls);
   }
 
   /** Returns the number of connections that were closed. */
@@ -101,7 +110,9 @@ public final class TlsOnPlaintextDetector {
     public void channelRead(ChannelHandlerContext context, Object message) {
       if (!(message instanceof ByteBuf bytes) || !bytes.isReadable()) {
         context.fireChannelRead(message);
-      } else if (bytes.getByte(bytes.readerIndex()) == HANDSHAKE && hasNoTls(context.pipeline())) {
+      } else if (bytes.getByte(bytes.readerIndex()) == HANDSHAKE
+          && hasNoTls(context.pipeline())
+          && !addOptionalTls(context)) {
         ReferenceCountUtil.release(message);
         report(context.channel().remoteAddress());
         context.close();
@@ -113,6 +124,19 @@ public final class TlsOnPlaintextDetector {
         context.fireChannelRead(message);
         context.pipeline().remove(this);
       }
+    }
+
+    /** Returns whether the connection's address offers TLS, which then follows this handler. */
+    private boolean addOptionalTls(ChannelHandlerContext context) {
+      for (OptionalTls offered : optional) {
+        if (offered.isFor(context.channel().parent())) {
+          SslHandler tls = offered.handler(context.channel());
+          context.pipeline().addAfter(context.name(), null, tls);
+          handshakes.started(context.channel(), tls);
+          return true;
+        }
+      }
+      return false;
     }
 
     private boolean hasNoTls(ChannelPipeline pipeline) {

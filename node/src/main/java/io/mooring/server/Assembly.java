@@ -11,11 +11,13 @@ import io.mooring.http.ClientConnections;
 import io.mooring.http.ClientListener;
 import io.mooring.http.ClientListener.Traffic;
 import io.mooring.http.ClientServer;
+import io.mooring.http.OptionalTls;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.login.JwtKeys;
 import io.mooring.machine.Outcome;
 import io.mooring.read.Readers;
 import io.mooring.server.config.NodeConfig;
+import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -148,21 +150,29 @@ final class Assembly {
   private List<ClientListener> clientListeners() {
     List<URI> http = config.urls().listenHttp();
     List<ClientListener> listeners = new ArrayList<>();
-    for (URI url : config.urls().listenClient()) {
-      listeners.add(clientListener(url, http.isEmpty() ? Traffic.ALL : Traffic.GRPC));
+    for (List<URI> urls : ListenAddresses.byAddress(config.urls().listenClient())) {
+      listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC));
     }
-    for (URI url : http) {
-      listeners.add(clientListener(url, Traffic.HTTP));
+    for (List<URI> urls : ListenAddresses.byAddress(http)) {
+      listeners.add(clientListener(urls, Traffic.HTTP));
     }
     return listeners;
   }
 
-  private ClientListener clientListener(URI url, Traffic traffic) {
+  /** Returns the listener for the URLs of one address: a plain one, a secure one, or both. */
+  private ClientListener clientListener(List<URI> urls, Traffic traffic) {
+    SocketAddress address = ListenAddresses.of(urls.get(0));
+    boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
+    boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
+    if (both) {
+      loops.tlsOnPlaintext().offer(new OptionalTls(loops.vertx(), address, core.tls().clients()));
+    }
     return new ClientListener(
-        ListenAddresses.of(url),
+        address,
         traffic,
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
-        MemberUrl.isSecure(url) ? core.tls().clients() : null);
+        secure ? core.tls().clients() : null,
+        both);
   }
 
   /**

@@ -15,7 +15,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Turns listen URLs into addresses, and checks them before the data directory is touched. */
 final class ListenAddresses {
@@ -31,6 +33,24 @@ final class ListenAddresses {
   }
 
   /**
+   * Groups client URLs by their address, in their order: one address may serve both {@code http}
+   * and {@code https}. Each URL with port 0 gets a port of its own.
+   */
+  static List<List<URI>> byAddress(List<URI> urls) {
+    Map<Object, List<URI>> groups = new LinkedHashMap<>();
+    for (URI url : urls) {
+      SocketAddress address = of(url);
+      Object key = address.isInetSocket() && address.port() == 0 ? url : address;
+      groups.computeIfAbsent(key, any -> new ArrayList<>()).add(url);
+    }
+    return List.copyOf(groups.values());
+  }
+
+  private static List<URI> onePerAddress(List<URI> urls) {
+    return byAddress(urls).stream().map(group -> group.get(0)).toList();
+  }
+
+  /**
    * Checks that every listen address can be bound. If another process binds one of them before this
    * member does, the start fails later, with the same message.
    *
@@ -39,8 +59,8 @@ final class ListenAddresses {
   static void checkFree(Urls urls) {
     List<ServerSocket> held = new ArrayList<>();
     try {
-      check("listen-client-urls", urls.listenClient(), held);
-      check("listen-client-http-urls", urls.listenHttp(), held);
+      check("listen-client-urls", onePerAddress(urls.listenClient()), held);
+      check("listen-client-http-urls", onePerAddress(urls.listenHttp()), held);
       check("listen-peer-urls", urls.listenPeer(), held);
       check("listen-metrics-urls", urls.listenMetrics(), held);
     } finally {
@@ -62,7 +82,7 @@ final class ListenAddresses {
         InetSocketAddress address = new InetSocketAddress(MemberUrl.host(url), MemberUrl.port(url));
         if (address.getPort() != 0
             && held.stream().anyMatch(own -> address.equals(own.getLocalSocketAddress()))) {
-          throw new IOException("another URL has this address; http and https need two ports");
+          throw new IOException("another URL has this address");
         }
         socket.bind(address);
       } catch (IOException e) {

@@ -101,7 +101,9 @@ public final class Node implements AutoCloseable {
     return core.apply().meter().deletingInBackground();
   }
 
-  /** The bound client ports, in the order of the listen URLs; those for HTTP alone come last. */
+  /**
+   * The bound client ports, in the order of the listen addresses; those for HTTP alone come last.
+   */
   public List<Integer> clientPorts() {
     return clients.ports();
   }

@@ -116,7 +116,8 @@ class SecretsIT {
         List.of(
             "--data-dir=" + temp.resolve("data"),
             "--storage-engine=memory",
-            "--listen-client-urls=" + clientUrl,
+            // Without a URL with TLS the member would not read its key.
+            "--listen-client-urls=" + clientUrl + ",https://127.0.0.1:0",
             "--advertise-client-urls=" + clientUrl,
             "--listen-peer-urls=" + peerUrl,
             "--initial-advertise-peer-urls=" + peerUrl,
