@@ -77,7 +77,7 @@ final class LeaseHolder {
           }
           if (times > 0) {
             lease.renew(world.anyMember());
-            if (random.nextInt(8) == 0) {
+            if (random.nextInt(3) == 0) {
               expireInOldTerm(lease);
             }
             hold(lease, times - 1);

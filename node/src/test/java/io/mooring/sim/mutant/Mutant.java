@@ -310,14 +310,15 @@ enum Mutant {
   REVISION_SPLIT(
       "a revision is split for a client that did not ask for fragments",
       "P12",
-      "watch.WatchSession",
+      "watch.Outbox",
+      "writeFragments(watcher, headerRevision);",
       """
-      int limit = hub.limits().fragmentBytes();
-      if (watcher.spec().fragment()
-      """,
-      """
-      int limit = 200;
-      if (true
+        writeFragments(watcher, headerRevision);
+      } else if (count > 1) {
+        for (int i = 0; i < count; i++) {
+          int one = watcher.pending().get(i).encoded(watcher.spec().prevKv()).length;
+          stream.write(responses.events(headerRevision, watcher, i, i + 1, one, i + 1 < count));
+        }
       """),
 
   // Leases.
@@ -379,7 +380,7 @@ enum Mutant {
       """),
   WALL_CLOCK_LEASE(
       "a renewal takes its deadline from the wall clock",
-      "P18|leases end",
+      "P18|L11|leases end",
       "lease.Lessor",
       "long deadlineNs = nowNs + seconds(ttlSeconds);",
       "long deadlineNs = System.currentTimeMillis() * 1_000_000 + seconds(ttlSeconds);");
