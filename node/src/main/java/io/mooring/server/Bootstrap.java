@@ -228,11 +228,10 @@ record Bootstrap(Identity identity, List<Member> members, @Nullable Command foun
     Map<String, List<URI>> left = new HashMap<>(wanted);
     for (Member member : found.members()) {
       List<URI> urls = urls(config, member);
-      String match =
-          left.keySet().stream()
-              .filter(name -> PeerUrls.same(urls, wanted.getOrDefault(name, List.of())))
-              .findFirst()
-              .orElseThrow(() -> refuse(config, noMatch(found, member)));
+      String match = PeerUrls.find(urls, left);
+      if (match == null) {
+        throw refuse(config, noMatch(found, member));
+      }
       left.remove(match);
       if (match.equals(config.name())) {
         ownId = member.getID();

@@ -1,6 +1,7 @@
 package io.mooring.server;
 
 import io.mooring.base.StartException;
+import io.mooring.dial.SrvResolver;
 import io.mooring.error.EtcdException;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
@@ -73,7 +74,7 @@ public final class Node implements AutoCloseable {
     ListenAddresses.checkFree(config.urls());
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     Loops loops = Loops.start(new ClientConnections(Assembly.connectionSettings(config)), fatal);
-    SrvDiscovery dns = new SrvDiscovery(loops.vertx()::createDnsClient);
+    SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     MemberStorage storage = null;
     MemberCore core;
     try {

@@ -1,22 +1,19 @@
 package io.mooring.server;
 
-import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
+import io.mooring.dial.SrvResolver;
 import io.mooring.server.config.NodeConfig;
-import io.vertx.core.VertxException;
-import io.vertx.core.dns.DnsClient;
-import io.vertx.core.dns.DnsException;
-import io.vertx.core.dns.DnsResponseCode;
-import io.vertx.core.dns.SrvRecord;
-import java.net.InetAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the members of a new cluster in DNS, as {@code discovery-srv} asks for. The records are
@@ -32,10 +29,11 @@ import java.util.function.Supplier;
  */
 final class SrvDiscovery {
 
-  private final Supplier<DnsClient> dns;
+  private static final Logger LOG = LoggerFactory.getLogger(SrvDiscovery.class);
 
-  /** Creates a discovery; it takes a client only if the settings ask for it. */
-  SrvDiscovery(Supplier<DnsClient> dns) {
+  private final SrvResolver dns;
+
+  SrvDiscovery(SrvResolver dns) {
     this.dns = dns;
   }
 
@@ -52,15 +50,22 @@ final class SrvDiscovery {
     }
     String suffix = srv.name().isEmpty() ? "" : "-" + srv.name();
     List<URI> found = new ArrayList<>();
-    found.addAll(lookUp("https", "_etcd-server-ssl" + suffix + "._tcp." + srv.domain()));
-    found.addAll(lookUp("http", "_etcd-server" + suffix + "._tcp." + srv.domain()));
+    List<String> failures = new ArrayList<>();
+    found.addAll(lookUp("https", "_etcd-server-ssl" + suffix + "._tcp." + srv.domain(), failures));
+    found.addAll(lookUp("http", "_etcd-server" + suffix + "._tcp." + srv.domain(), failures));
+    if (found.isEmpty() && !failures.isEmpty()) {
+      throw new StartException("discovery-srv: " + String.join("; ", failures));
+    }
+    // As in etcd, one service is enough: some servers answer with an error for an unknown name.
+    failures.forEach(failure -> LOG.warn("discovery-srv: {}", failure));
     if (found.isEmpty()) {
       throw refuse(srv, "DNS has no records _etcd-server-ssl" + suffix + "._tcp or _etcd-server");
     }
     Map<String, List<URI>> members = new LinkedHashMap<>();
     int others = 0;
     for (URI url : found) {
-      boolean own = config.urls().advertisePeer().stream().anyMatch(mine -> isSame(mine, url));
+      boolean own =
+          config.urls().advertisePeer().stream().anyMatch(mine -> PeerUrls.isSame(mine, url));
       String name = own ? config.name() : String.valueOf(others++);
       members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);
     }
@@ -74,45 +79,18 @@ final class SrvDiscovery {
     return config.withMembers(members);
   }
 
-  /** Whether two URLs lead to the same port of the same machine. */
-  private static boolean isSame(URI a, URI b) {
-    return a.getScheme().equals(b.getScheme())
-        && MemberUrl.port(a) == MemberUrl.port(b)
-        && (MemberUrl.host(a).equalsIgnoreCase(MemberUrl.host(b))
-            || sameAddress(MemberUrl.host(a), MemberUrl.host(b)));
-  }
-
-  private static boolean sameAddress(String a, String b) {
-    try {
-      return InetAddress.getByName(a).equals(InetAddress.getByName(b));
-    } catch (UnknownHostException e) {
-      return false; // members of a StatefulSet appear in DNS one after the other
-    }
-  }
-
-  private List<URI> lookUp(String scheme, String service) {
+  private List<URI> lookUp(String scheme, String service, List<String> failures) {
     List<URI> urls = new ArrayList<>();
     try {
-      String action = "looking up " + service;
-      for (SrvRecord record : Futures.await(dns.get().resolveSRV(service), action)) {
-        String host = record.target().replaceFirst("\\.$", "");
-        urls.add(new URI(scheme + "://" + host + ":" + record.port()));
+      for (InetSocketAddress target : dns.resolve(service)) {
+        urls.add(new URI(scheme + "://" + target.getHostString() + ":" + target.getPort()));
       }
-    } catch (DnsException e) {
-      if (e.code() == DnsResponseCode.NXDOMAIN) {
-        return List.of();
-      }
-      throw failed(service, e);
-    } catch (VertxException | URISyntaxException e) {
-      throw failed(service, e);
+    } catch (IOException | URISyntaxException e) {
+      failures.add("cannot look up " + service + ": " + e.getMessage());
+      return List.of();
     }
-    urls.sort(null); // DNS servers rotate the records
+    urls.sort(Comparator.comparing(URI::toString)); // DNS servers rotate the records
     return urls;
-  }
-
-  private static StartException failed(String service, Exception cause) {
-    return new StartException(
-        "discovery-srv: cannot look up " + service + ": " + cause.getMessage());
   }
 
   private static StartException refuse(NodeConfig.Srv srv, String rule) {

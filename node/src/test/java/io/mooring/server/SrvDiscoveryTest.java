@@ -4,16 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.base.StartException;
+import io.mooring.dial.SrvResolver;
 import io.mooring.server.config.CommandLineParser;
 import io.mooring.server.config.NodeConfig;
 import io.mooring.server.config.Settings;
-import io.vertx.core.Vertx;
+import io.netty.resolver.dns.SingletonDnsServerAddressStreamProvider;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -26,13 +28,17 @@ import org.junit.jupiter.api.Test;
 
 class SrvDiscoveryTest {
 
+  private static final int SERVER_FAILURE = 2;
+  private static final int NO_SUCH_NAME = 3;
+
   private final Map<String, List<String>> records =
       Map.of(
-          "_etcd-server-ssl._tcp.cluster.test", List.of("b.invalid:2380"),
-          "_etcd-server._tcp.cluster.test", List.of("localhost:2390", "a.invalid:2380"),
-          "_etcd-server-x._tcp.cluster.test", List.of("localhost:2390"));
+          "_etcd-server-ssl._tcp.cluster.test", List.of("b.invalid:2382"),
+          "_etcd-server._tcp.cluster.test", List.of("localhost:2390", "a.invalid:2381"),
+          "_etcd-server-x._tcp.cluster.test", List.of("localhost:2390"),
+          "_etcd-server._tcp.members.svc.test", List.of("kv_1:2380", "kv.3rd:2381"),
+          "_etcd-server._tcp.broken.test", List.of("localhost:2390"));
 
-  private final Vertx vertx = Vertx.vertx();
   private DatagramSocket dns;
 
   @BeforeEach
@@ -46,7 +52,6 @@ class SrvDiscoveryTest {
   @AfterEach
   void stopDns() {
     dns.close();
-    Futures.await(vertx.close(), "closing Vert.x");
   }
 
   private void answer() {
@@ -75,7 +80,8 @@ class SrvDiscoveryTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.write(query, 0, 2);
-    out.writeShort(found.isEmpty() ? 0x8183 : 0x8180); // no such name, or no error
+    int error = name.toString().endsWith("broken.test") ? SERVER_FAILURE : NO_SUCH_NAME;
+    out.writeShort(0x8180 | (found.isEmpty() ? error : 0));
     out.writeShort(1);
     out.writeShort(found.size());
     out.writeInt(0);
@@ -107,7 +113,15 @@ class SrvDiscoveryTest {
 
   private NodeConfig discover(String... flags) {
     Settings settings = Settings.resolve(CommandLineParser.parse(flags).flags(), Map.of());
-    return new SrvDiscovery(() -> vertx.createDnsClient(dns.getLocalPort(), "127.0.0.1"))
+    return new SrvDiscovery(
+            new SrvResolver(
+                builder ->
+                    builder
+                        .nameServerProvider(
+                            new SingletonDnsServerAddressStreamProvider(
+                                (InetSocketAddress) dns.getLocalSocketAddress()))
+                        .searchDomains(List.of("svc.test"))
+                        .ndots(5)))
         .resolve(NodeConfig.read(settings, Set.of("lmdb")));
   }
 
@@ -122,8 +136,8 @@ class SrvDiscoveryTest {
         .isEqualTo(
             Map.of(
                 "m1", List.of(URI.create("http://localhost:2390")),
-                "0", List.of(URI.create("https://b.invalid:2380")),
-                "1", List.of(URI.create("http://a.invalid:2380"))));
+                "0", List.of(URI.create("https://b.invalid:2382")),
+                "1", List.of(URI.create("http://a.invalid:2381"))));
   }
 
   @Test
@@ -136,6 +150,26 @@ class SrvDiscoveryTest {
                 .cluster()
                 .members())
         .containsOnlyKeys("default");
+  }
+
+  @Test
+  void aShortDomainIsCompletedByTheSearchDomains() {
+    NodeConfig config =
+        discover("--discovery-srv=members", "--initial-advertise-peer-urls=http://kv_1:2380");
+    assertThat(config.cluster().members())
+        .isEqualTo(
+            Map.of(
+                "default", List.of(URI.create("http://kv_1:2380")),
+                "0", List.of(URI.create("http://kv.3rd:2381"))));
+  }
+
+  @Test
+  void aFailedLookupCountsOnlyWhenNoServiceIsFound() {
+    String own = "--initial-advertise-peer-urls=http://localhost:2390";
+    assertThat(discover("--discovery-srv=broken.test", own).cluster().members())
+        .containsOnlyKeys("default");
+    assertThatThrownBy(() -> discover("--discovery-srv=all.broken.test", own))
+        .hasMessageContaining("cannot look up _etcd-server._tcp.all.broken.test");
   }
 
   @Test
