@@ -2,6 +2,7 @@ package io.mooring.peer;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.dial.ConnectFailure;
 import io.mooring.dial.HostResolver;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.tls.Tls;
@@ -11,12 +12,16 @@ import io.vertx.grpc.client.GrpcClientResponse;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks the members behind some peer URLs for a description of their cluster. A new member needs it
  * to join, before it knows any cluster itself.
  */
 public final class PeerProbe {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PeerProbe.class);
 
   /** Far above the description of the largest cluster. */
   private static final int MAX_ANSWER_BYTES = 1 << 20;
@@ -71,6 +76,10 @@ public final class PeerProbe {
         .compose(GrpcClientResponse::last)
         .onSuccess(answer::tryComplete)
         .onFailure(answer::tryFail);
-    return answer.future();
+    return answer
+        .future()
+        .onFailure(
+            cause ->
+                LOG.info("{} did not describe its cluster: {}", url, ConnectFailure.reason(cause)));
   }
 }

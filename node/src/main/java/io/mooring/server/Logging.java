@@ -68,6 +68,8 @@ final class Logging {
           "io.netty", Level.ERROR,
           // Logs an error for each connection that is not HTTP, so any client could fill the log.
           "io.vertx.core.net.impl.ConnectionBase", Level.OFF,
+          // Warns without a cause of a connection that closes at once; its caller names the cause.
+          "io.vertx.core.http.impl.HttpClientConnection", Level.ERROR,
           // Logs an error when a connection ends after its event loop, which any stop can cause.
           "io.netty.util.concurrent.DefaultPromise.rejectedExecution", Level.OFF);
 

@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
  *   prefetch      read keys ahead of the apply thread, only while the store is cold
  *   transfer      prepares snapshots for other members, and loads theirs
  *   range-reader  read the ranges of those snapshots, only while one is sent
+ *   resolver      look up host names, only while a connection is opened
  * </pre>
  *
  * Tasks on an event loop never block; tasks on the other threads may.
