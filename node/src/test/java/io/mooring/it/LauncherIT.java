@@ -1,6 +1,7 @@
 package io.mooring.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The options that a user gives the JVM never collide with those of the launcher. */
+/** The launcher works with the user's options for the JVM, and with the user's locale. */
 class LauncherIT {
 
   @TempDir Path temp;
@@ -40,5 +41,29 @@ class LauncherIT {
     }
     assertThat(process.exitValue()).as(Files.readString(out) + Files.readString(err)).isZero();
     assertThat(Files.readString(out)).startsWith("Mooring Version: ").doesNotContain("warning");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LANG, ''", "LC_ALL, C"})
+  void aPathBeyondAsciiWorksWithoutALocale(String variable, String value) throws Exception {
+    assumeTrue(Files.isDirectory(Path.of("/usr/lib/locale/C.utf8")), "needs the locale C.UTF-8");
+    Path out = temp.resolve("out");
+    Path file = Files.writeString(temp.resolve("c.yml"), "data-dir: /srv/donn\u00e9es\n");
+    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    ProcessBuilder builder =
+        new ProcessBuilder(launcher.toString(), "config", "show", "--config-file=" + file)
+            .redirectOutput(out.toFile())
+            .redirectErrorStream(true);
+    builder.environment().keySet().removeIf(name -> name.matches("LANG|LC_.*"));
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put(variable, value);
+    Process process = builder.start();
+    try {
+      assertThat(process.waitFor(3, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      process.destroy();
+    }
+    assertThat(process.exitValue()).as(Files.readString(out)).isZero();
+    assertThat(Files.readString(out)).contains("/srv/donn\u00e9es");
   }
 }

@@ -155,7 +155,7 @@ record Setting(Flag flag, String value, Source source, String origin, Consumer<S
     try {
       return text.isEmpty() ? null : Path.of(text);
     } catch (InvalidPathException e) {
-      throw refuse("must be a path");
+      throw refuse("must be a path; letters beyond ASCII need a locale such as LANG=C.UTF-8");
     }
   }
 
