@@ -213,7 +213,7 @@ public record NodeConfig(
       return new Disk(
           walDir.path(walDir.value()),
           !settings.get("unsafe-no-fsync").isTrue(),
-          settings.isSet("storage-engine"));
+          settings.isSet("storage-engine") && !settings.get("storage-engine").value().isBlank());
     }
   }
 

@@ -5,6 +5,7 @@ import static io.mooring.server.config.ConfigTestKit.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.api.testing.Covers;
 import io.mooring.tls.TlsConfig;
 import java.net.URI;
 import java.nio.file.Files;
@@ -49,6 +50,7 @@ class TolerantConfigTest {
         "--name=a --initial-cluster=default=http://localhost:2380 | --name=a",
         "--max-concurrent-streams=0 | --max-concurrent-streams=4294967295",
         "--grpc-keepalive-interval=-1s | --grpc-keepalive-interval=0",
+        "--storage-engine= | --name=default",
         "--auth-token= | --auth-token=simple",
         "--peer-auto-tls --tls-min-version=tlsv1.3 | --peer-auto-tls --tls-min-version=TLS1.3",
         "--discovery-endpoints=a:1, --discovery-token=t --discovery-insecure-skip-tls-verify=1"
@@ -60,6 +62,7 @@ class TolerantConfigTest {
   }
 
   @ParameterizedTest
+  @Covers({"B68", "B69", "B71", "B75"})
   @CsvSource(
       delimiter = '|',
       value = {
@@ -91,6 +94,7 @@ class TolerantConfigTest {
   }
 
   @ParameterizedTest
+  @Covers("X20")
   @ValueSource(
       strings = {
         "--listen-peer-urls=http://root:hunter2@127.0.0.1:2380",
@@ -104,6 +108,7 @@ class TolerantConfigTest {
   }
 
   @Test
+  @Covers("B63")
   void unknownAndRepeatedKeysGetAWarning() throws Exception {
     String text = "data-dirr: x\nname: a\nNAME: b\nclient-transport-security: {cert-fil: x}\n";
     NodeConfig config = read("--config-file", file(directory, text));
@@ -190,6 +195,7 @@ class TolerantConfigTest {
   }
 
   @Test
+  @Covers("B71")
   void aWeakSuiteThatIsNamedComesLast() {
     String weak = "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA";
     String strong = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
