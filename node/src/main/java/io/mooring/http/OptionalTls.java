@@ -15,10 +15,11 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 
 /**
  * TLS for an address that serves both {@code http} and {@code https}. A server of Vert.x has TLS
@@ -28,7 +29,9 @@ import java.util.concurrent.Executors;
  */
 public final class OptionalTls {
 
-  private final Vertx vertx;
+  /** The pool on which Vert.x computes the handshakes of all other addresses. */
+  private final Executor handshakes;
+
   private final SocketAddress address;
   private final SslContext context;
   private final long handshakeTimeoutMs;
@@ -36,7 +39,7 @@ public final class OptionalTls {
   /** Prepares TLS with the same keys, CAs and rules as on addresses that have nothing else. */
   public OptionalTls(Vertx vertx, SocketAddress address, Tls tls) {
     HttpServerOptions options = tls.secure(new HttpServerOptions());
-    this.vertx = vertx;
+    this.handshakes = ((VertxInternal) vertx).internalWorkerPool().executor();
     this.address =
         address.isDomainSocket()
             ? address
@@ -90,9 +93,7 @@ public final class OptionalTls {
 
   /** Returns the handler for a connection. Its handshake is computed off the event loop. */
   SslHandler handler(Channel connection) {
-    SslHandler handler =
-        context.newHandler(
-            connection.alloc(), task -> vertx.executeBlocking(Executors.callable(task), false));
+    SslHandler handler = context.newHandler(connection.alloc(), handshakes);
     handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
     return handler;
   }
