@@ -200,8 +200,11 @@ public final class HubWorld {
       int keys = random.nextInt(4) == 0 ? 1 + random.nextInt(4) : 1;
       int first = random.nextInt(keyCount);
       for (int sub = 0; sub < keys; sub++) {
-        change(
-            batch, new Revision(revision, events.size()), (first + sub) % keyCount, prevKv, events);
+        Revision at = new Revision(revision, events.size());
+        ByteString key = key((first + sub) % keyCount);
+        boolean deletes = latest.containsKey(key) && random.nextInt(4) == 0;
+        ByteString value = ByteString.copyFromUtf8("v" + at.main() + "." + at.sub());
+        change(batch, at, key, deletes ? null : value, prevKv, events);
       }
       if (events.isEmpty()) {
         revision--;
@@ -212,6 +215,33 @@ public final class HubWorld {
     if (compacts && random.nextInt(10) == 0 && revision > 3) {
       compactRevision = Math.max(compactRevision, revision - random.nextInt(20));
     }
+    commit(batch, from, revisions);
+  }
+
+  /**
+   * Puts or deletes the first keys in one revision, on the apply thread.
+   *
+   * @param valueBytes negative to delete
+   */
+  public void writeAll(int keyCount, int valueBytes) {
+    long from = revision++;
+    WriteBatch batch = engine.begin();
+    List<ChangeEvent> events = new ArrayList<>();
+    for (int i = 0; i < keyCount; i++) {
+      ByteString value = valueBytes < 0 ? null : ByteString.copyFrom(new byte[valueBytes]);
+      change(batch, new Revision(revision, i), key(i), value, hub.wantsPrevKv(), events);
+    }
+    commit(batch, from, List.of(new RevisionEvents(revision, events)));
+  }
+
+  /** Writes one more revision, and compacts all others whatever is pinned. */
+  public void compactDespitePins() {
+    pins.expire(client.nowNs() + 2 * CatchUpPin.HOLD_NS);
+    compactNext = revision + 1;
+    writeAll(1, 1);
+  }
+
+  private void commit(WriteBatch batch, long from, List<RevisionEvents> revisions) {
     compactRevision = Math.max(compactRevision, compactNext);
     compactions.add(compactRevision);
     batch.commit(++appliedIndex, 3, revision, compactRevision);
@@ -227,12 +257,17 @@ public final class HubWorld {
     }
   }
 
+  /** Puts a key, or deletes it if the value is null. */
   private void change(
-      WriteBatch batch, Revision at, int keyNumber, boolean prevKnown, List<ChangeEvent> events) {
-    ByteString key = key(keyNumber);
+      WriteBatch batch,
+      Revision at,
+      ByteString key,
+      @Nullable ByteString value,
+      boolean prevKnown,
+      List<ChangeEvent> events) {
     KeyValue before = latest.get(key);
     byte[] keyBytes = key.toByteArray();
-    if (before != null && random.nextInt(4) == 0) {
+    if (value == null) {
       batch.delete(at, keyBytes);
       byte[] prev = prevKnown ? before.toByteArray() : null;
       events.add(ChangeEvent.delete(keyBytes, prev, prevKnown));
@@ -246,7 +281,7 @@ public final class HubWorld {
               .setCreateRevision(before == null ? at.main() : before.getCreateRevision())
               .setModRevision(at.main())
               .setVersion(before == null ? 1 : before.getVersion() + 1)
-              .setValue(ByteString.copyFromUtf8("v" + at.main() + "." + at.sub()))
+              .setValue(value)
               .build();
       byte[] payload = kv.toByteArray();
       batch.put(at, keyBytes, kv.getCreateRevision(), kv.getVersion(), 0, payload);
