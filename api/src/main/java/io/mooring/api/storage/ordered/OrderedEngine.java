@@ -46,6 +46,9 @@ public final class OrderedEngine implements MvccEngine {
   /** A slow read after so many fast ones is more likely a pause of the thread than the disk. */
   private static final int WARM_READS = 8;
 
+  /** See {@link #excessBytes}. */
+  private static final int EXCESS_HEAP_PART = 8;
+
   private final String name;
   private final EngineConfig config;
   private final OrderedStore store;
@@ -54,6 +57,7 @@ public final class OrderedEngine implements MvccEngine {
   private final Backlog backlog;
   private final StoreWriter writer;
   private final long transactionBytes;
+  private final long maxExcessBytes;
 
   private final AtomicInteger openSnapshots = new AtomicInteger();
   private final AtomicBoolean failed = new AtomicBoolean();
@@ -108,6 +112,11 @@ public final class OrderedEngine implements MvccEngine {
     this.config = config;
     this.store = store;
     transactionBytes = profile.transactionBytes();
+    // A backlog of the default size means a large heap, which can spare more than that.
+    maxExcessBytes =
+        config.maxBacklogBytes() < EngineConfig.DEFAULT_MAX_BACKLOG_BYTES
+            ? config.maxBacklogBytes()
+            : Runtime.getRuntime().maxMemory() / EXCESS_HEAP_PART;
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
@@ -209,7 +218,7 @@ public final class OrderedEngine implements MvccEngine {
     if (batch != null) {
       throw new IllegalStateException("the last batch is neither committed nor discarded");
     }
-    if (excessBytes > config.maxBacklogBytes()) {
+    if (excessBytes > maxExcessBytes) {
       backlog.awaitMerged();
       trim(Integer.MAX_VALUE);
       excessBytes = 0;
