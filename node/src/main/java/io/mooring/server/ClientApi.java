@@ -35,6 +35,7 @@ import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
+import io.mooring.read.RevisionLimit;
 import io.mooring.server.config.NodeConfig;
 import io.mooring.service.AccessControl;
 import io.mooring.service.AuthService;
@@ -96,7 +97,7 @@ final class ClientApi {
   private final Readers readers;
   private final HeaderWriter headers;
   private final StoreScans scans;
-  private final HeapGuard.Shared revisions;
+  private final RevisionLimit revisions;
   private final ReplyBudget budget = ReplyBudget.ofHeap();
   private final WatcherMemory watcherMemory = WatcherMemory.ofHeap();
   private final ResponseMemory watchResponses = ResponseMemory.ofHeap();
@@ -135,7 +136,7 @@ final class ClientApi {
             timing.electionTimeoutNs());
     this.logins = logins;
     this.readers = readers;
-    this.revisions = HeapGuard.Shared.ofHeap(readers);
+    this.revisions = RevisionLimit.ofHeap(readers);
     this.headers =
         new HeaderWriter(member.clusterId(), member.memberId(), () -> consensus.status().term());
     this.scans = new StoreScans(readers, pins, core.storage().temporaryFiles());

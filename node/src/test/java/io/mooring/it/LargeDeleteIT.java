@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,7 +38,7 @@ class LargeDeleteIT {
   @ParameterizedTest
   @ValueSource(strings = {"lmdb", "rocksdb"})
   void memberWithSmallHeapSurvivesDeleteOfVeryManyKeys(String engine) {
-    try (ServerProcess server = onSmallHeap(engine);
+    try (ServerProcess server = onSmallHeap(engine, 256);
         RawClient client = new RawClient(server.clientPort(), 60_000)) {
       fill(client);
       long revision = count(client).getHeader().getRevision();
@@ -57,6 +58,39 @@ class LargeDeleteIT {
       PutRequest put = PutRequest.newBuilder().setKey(key(0)).build();
       assertThat(client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).ok())
           .isTrue();
+    }
+  }
+
+  /** Long keys make the tombstones exceed the heap with few requests. */
+  @Test
+  void aDeleteThatExceedsTheHeapIsRefusedAndSucceedsInParts() {
+    int keys = 12_000;
+    ByteString padding = ByteString.copyFrom(new byte[10_000]);
+    try (ServerProcess server = onSmallHeap("rocksdb", 96);
+        RawClient client = new RawClient(server.clientPort(), 60_000)) {
+      for (int from = 0; from < keys; from += 100) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = from; i < from + 100; i++) {
+          txn.addSuccess(
+              RequestOp.newBuilder()
+                  .setRequestPut(PutRequest.newBuilder().setKey(key(i).concat(padding))));
+        }
+        client.call("etcdserverpb.KV/Txn", txn.build(), TxnResponse.getDefaultInstance()).value();
+      }
+      DeleteRangeRequest.Builder delete =
+          DeleteRangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL);
+      Status refusal = delete(client, delete).status();
+      assertThat(refusal.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+      assertThat(count(client).getCount()).isEqualTo(keys);
+      int part =
+          Integer.parseInt(
+              String.valueOf(refusal.getDescription())
+                  .replaceAll(".* at most (\\d+) keys.*", "$1"));
+      for (int from = 0; from < keys; from += part) {
+        assertThat(delete(client, delete.setRangeEnd(key(from + part))).value().getDeleted())
+            .isEqualTo(Math.min(part, keys - from));
+      }
+      assertThat(count(client).getCount()).isZero();
     }
   }
 
@@ -94,10 +128,10 @@ class LargeDeleteIT {
     return ByteString.copyFromUtf8("key" + (1_000_000 + i));
   }
 
-  private ServerProcess onSmallHeap(String engine) {
+  private ServerProcess onSmallHeap(String engine, int heapMib) {
     int port = Tools.freePort();
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
-    command.add(command.indexOf("-jar"), "-Xmx256m"); // the last -Xmx wins
+    command.add(command.indexOf("-jar"), "-Xmx" + heapMib + "m"); // the last -Xmx wins
     command.addAll(
         List.of(
             "--data-dir",

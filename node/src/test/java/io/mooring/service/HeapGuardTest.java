@@ -24,6 +24,7 @@ import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
 import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.machine.mvcc.RevisionCost;
+import io.mooring.read.RevisionLimit;
 import io.mooring.sim.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ class HeapGuardTest {
   private final Machine machine = Machine.restore(engine);
   private int measurements;
   private final HeapGuard guard =
-      new HeapGuard(new HeapGuard.Shared(LIMIT_BYTES, this::measure), new Random(1));
+      new HeapGuard(new RevisionLimit(LIMIT_BYTES, this::measure), new Random(1));
 
   private boolean measure(Runnable task) {
     measurements++;
