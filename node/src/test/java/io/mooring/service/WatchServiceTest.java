@@ -16,6 +16,7 @@ import io.mooring.error.EtcdError;
 import io.mooring.error.WireError;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.sim.OpenAccess;
 import io.mooring.watch.HubWorld;
@@ -27,6 +28,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -285,10 +287,7 @@ class WatchServiceTest {
     Client stranger = client(service, false, Credentials.of(null, "stranger"));
     root.watchAll(1);
     stranger.watchAll(1);
-    User user = User.newBuilder().setName(ByteString.copyFromUtf8("root")).addRoles("root").build();
-    auth =
-        auth.with(UserRecord.newBuilder().setUser(user).build())
-            .with(AuthState.newBuilder().setEnabled(true).setRevision(3).build());
+    enableAuthentication();
     world.sim.advance(10 * CHECK_NS);
     write(3);
     root.readAll();
@@ -335,5 +334,32 @@ class WatchServiceTest {
     doesNot.readAll();
     assertThat(doesNot.events()).isEqualTo(world.events());
     assertThat(world.hub.watcherCount()).isOne();
+  }
+
+  /** The sessions of locks and elections watch in the name of their caller, too. */
+  @Test
+  @SuppressWarnings("NullAway") // a session's permissions need no other service
+  void enablingAuthenticationKeepsTheSessionsThatACertificatePermits() {
+    LocalClient local =
+        new LocalClient(consensus, OpenAccess.over(consensus, world.client), null, null, world.hub);
+    Function<String, LocalClient.Session> open =
+        name -> {
+          Credentials certified = Credentials.of(null, name);
+          CallContext call =
+              new CallContext(world.client, CallContext.NO_DEADLINE, certified, false);
+          return local.open(call, KeyRange.ofPrefix(ByteString.EMPTY)).result();
+        };
+    LocalClient.Session root = open.apply("root");
+    LocalClient.Session stranger = open.apply("stranger");
+    enableAuthentication();
+    assertThat(root.mayRead()).isTrue();
+    assertThat(stranger.mayRead()).isFalse();
+  }
+
+  private void enableAuthentication() {
+    User user = User.newBuilder().setName(ByteString.copyFromUtf8("root")).addRoles("root").build();
+    auth =
+        auth.with(UserRecord.newBuilder().setUser(user).build())
+            .with(AuthState.newBuilder().setEnabled(true).setRevision(3).build());
   }
 }

@@ -299,6 +299,8 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
         .with(WatchLimits::sliceRevisions, 5)
         .with(WatchLimits::sliceBytes, 2_000)
         .with(WatchLimits::sliceRows, 50)
+        .with(WatchLimits::revisionBytes, 300)
+        .with(WatchLimits::maxPendingEvents, 20)
         .with(WatchLimits::maxSlicesInFlight, 1)
         .build();
   }
