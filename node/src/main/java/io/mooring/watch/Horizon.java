@@ -22,9 +22,9 @@ record Horizon(long compactRevision, long oldest) {
    */
   static Horizon of(MvccEngine engine, Snapshot snapshot, PinRegistry.@Nullable Pin pin) {
     long compactRevision = snapshot.state().compactRevision();
-    boolean pinned = pin != null && !pin.broken() && pin.isOf(engine);
-    return new Horizon(
-        compactRevision, pinned ? Math.min(compactRevision, pin.revision()) : compactRevision);
+    long pinned =
+        pin == null || pin.broken() || !pin.isOf(engine) ? Long.MAX_VALUE : pin.revision();
+    return new Horizon(compactRevision, Math.min(compactRevision, pinned));
   }
 
   /** Returns the revision that has the previous values of a revision's events. */

@@ -155,8 +155,8 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
         "a revision differs from its measurement (P12)",
         afterBytes,
         share.bytes);
-    boolean written =
-        fragments || (sentBytes == 0 && last) ? writeResponse(events, last) : writePiece(events);
+    boolean ownResponse = fragments || (sentBytes == 0 && last);
+    boolean written = ownResponse ? writeResponse(events, last) : writePiece(events);
     if (!written || ended) {
       return;
     }
