@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *   member/log             wal-dir              a start
  *   has no log             has the log          links it
  *   a directory with it    none, or a copy      moves the log there
- *   a link to it           none                 is refused: a copied member would take the original's
+ *   a link to it           none                 is refused: a copy of the member may share it
  *   has it                 has another          is refused
  * </pre>
  */
@@ -164,7 +164,7 @@ final class LogDirectory {
     if (Files.isSymbolicLink(entry)) {
       throw refuse(
           place,
-          "the log of this member is in %s; move its files here, or copy them and remove the link %s"
+          "the log of this member is in %s; move its files here, or copy them and remove %s"
               .formatted(present, entry));
     }
   }

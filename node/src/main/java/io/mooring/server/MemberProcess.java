@@ -53,7 +53,7 @@ final class MemberProcess {
    * @throws StartException when the member cannot start
    */
   static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
-    warmUp(config.engine());
+    warmUp(MemberFolder.engine(config));
     new MemberProcess(terminal, Logging.install(config.logs())).start(config, notes);
   }
 
@@ -197,7 +197,7 @@ final class MemberProcess {
   private static Map<String, String> facts(NodeConfig config) {
     Map<String, String> facts = new LinkedHashMap<>();
     facts.put("member", config.name());
-    facts.put("storage engine", config.engine());
+    facts.put("storage engine", MemberFolder.engine(config));
     facts.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
     facts.put("clients", join(config.urls().listenClient()));
     facts.put("members", join(config.urls().listenPeer()));
