@@ -19,6 +19,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A private key, and the certificate that proves it.
@@ -40,24 +41,38 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
    * Parses a certificate and its key.
    *
    * @param contents the contents of the files
-   * @param now the time at which the certificate must be valid
-   * @throws TlsException if they are malformed, do not belong together or are not valid now
+   * @throws TlsException if they are malformed or do not belong together
    */
-  static CertifiedKey parse(KeyFiles files, Map<PemFile, String> contents, Instant now) {
+  static CertifiedKey parse(KeyFiles files, Map<PemFile, String> contents) {
     PemFile certificateFile = files.certificate();
     CertifiedKey pair =
         new CertifiedKey(files.key().privateKey(contents), certificateFile.certificates(contents));
-    X509Certificate certificate = pair.certificate();
     if (!pair.fits()) {
       throw files.key().refuse("is not the key of " + certificateFile.path());
     }
-    if (now.isAfter(certificate.getNotAfter().toInstant())) {
-      throw certificateFile.refuse("has expired at " + certificate.getNotAfter().toInstant());
-    }
-    if (now.isBefore(certificate.getNotBefore().toInstant())) {
-      throw certificateFile.refuse("is not valid before " + certificate.getNotBefore().toInstant());
-    }
     return pair;
+  }
+
+  /** Returns why a certificate is not valid at a time; null if it is. */
+  static @Nullable String invalidity(X509Certificate certificate, Instant now) {
+    Instant begin = certificate.getNotBefore().toInstant();
+    Instant end = certificate.getNotAfter().toInstant();
+    if (now.isAfter(end)) {
+      return "has expired at " + end;
+    }
+    return now.isBefore(begin) ? "is not valid before " + begin : null;
+  }
+
+  /**
+   * Refuses a certificate that is not valid at a time.
+   *
+   * @param file named in the exception
+   */
+  void checkValid(PemFile file, Instant now) {
+    String invalid = invalidity(certificate(), now);
+    if (invalid != null) {
+      throw file.refuse(invalid);
+    }
   }
 
   /**
@@ -68,10 +83,22 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   public static CertifiedKey read(Path certificateFile, Path keyFile, Instant now) {
     PemFile certificate = new PemFile("certificate", certificateFile);
     PemFile key = new PemFile("key", keyFile);
-    return parse(
-        new KeyFiles(certificate, key),
-        Map.of(certificate, certificate.read(), key, key.read()),
-        now);
+    CertifiedKey pair =
+        parse(
+            new KeyFiles(certificate, key),
+            Map.of(certificate, certificate.read(), key, key.read()));
+    pair.checkValid(certificate, now);
+    return pair;
+  }
+
+  /**
+   * Reads the first certificate of a file, whether it is valid or not. Blocks.
+   *
+   * @throws TlsException if there is none
+   */
+  public static X509Certificate readCertificate(Path path) {
+    PemFile file = new PemFile("certificate", path);
+    return file.certificates(Map.of(file, file.read())).get(0);
   }
 
   /** The certificate of the key. */
@@ -82,8 +109,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
   /** Returns whether the certificate is for this key: it must verify what the key signs. */
   private boolean fits() {
     String algorithm = SIGNATURES.get(key.getAlgorithm());
-    if (algorithm == null
-        || !certificate().getPublicKey().getAlgorithm().equals(key.getAlgorithm())) {
+    if (algorithm == null) {
       return false;
     }
     try {

@@ -4,7 +4,6 @@ import io.mooring.base.Check;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -12,20 +11,26 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.openssl.PEMEncryptedKeyPair;
-import org.bouncycastle.openssl.PEMKeyPair;
-import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
-import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
-import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemReader;
 
 /**
  * A PEM file that a setting names. As in etcd, a file may also have blocks of other kinds, such as
@@ -38,7 +43,9 @@ public record PemFile(String flag, Path path) {
   /** Far above any certificate; large lists of revoked certificates fit, too. */
   private static final int MAX_BYTES = 16 << 20;
 
-  private static final String X509 = "X.509";
+  /** Types of blocks that other tools give to a plain certificate. */
+  private static final Set<String> OTHER_CERTIFICATES =
+      Set.of("X509 CERTIFICATE", "TRUSTED CERTIFICATE");
 
   /** Parses a part of a file. */
   private interface Parser<T> {
@@ -73,25 +80,27 @@ public record PemFile(String flag, Path path) {
    * @throws TlsException if there is none, or one is malformed
    */
   List<X509Certificate> certificates(Map<PemFile, String> contents) {
-    List<X509Certificate> certificates =
-        parse(
-            "certificate",
-            () -> {
-              List<X509Certificate> found = new ArrayList<>();
-              CertificateFactory factory = CertificateFactory.getInstance(X509);
-              PemReader reader = new PemReader(new StringReader(content(contents)));
-              for (PemObject block = reader.readPemObject();
-                  block != null;
-                  block = reader.readPemObject()) {
-                if (block.getType().equals("CERTIFICATE")) {
-                  found.add(
-                      (X509Certificate)
-                          factory.generateCertificate(
-                              new ByteArrayInputStream(block.getContent())));
-                }
-              }
-              return found;
-            });
+    return certificates(contents, Set.of());
+  }
+
+  /** Returns the certificates in a file of trusted CAs, where etcd takes blocks of any type. */
+  List<X509Certificate> authorities(Map<PemFile, String> contents) {
+    return certificates(contents, OTHER_CERTIFICATES);
+  }
+
+  private List<X509Certificate> certificates(Map<PemFile, String> contents, Set<String> moreTypes) {
+    List<X509Certificate> certificates = new ArrayList<>();
+    for (PemBlock block : PemBlock.parse(content(contents))) {
+      boolean plain = block.type().equals("CERTIFICATE");
+      if (plain || moreTypes.contains(block.type())) {
+        ByteArrayInputStream der = new ByteArrayInputStream(parse("certificate", block::der));
+        Certificate parsed = parse("certificate", () -> factory().generateCertificate(der));
+        // What OpenSSL appends to a certificate may say that it is not to be trusted.
+        if (plain || der.available() == 0) {
+          certificates.add((X509Certificate) parsed);
+        }
+      }
+    }
     if (certificates.isEmpty()) {
       throw refuse("has no certificate (a block BEGIN CERTIFICATE)");
     }
@@ -104,25 +113,33 @@ public record PemFile(String flag, Path path) {
    * @throws TlsException if there is none, or it is encrypted or malformed
    */
   PrivateKey privateKey(Map<PemFile, String> contents) {
-    return parse(
-        "private key",
-        () -> {
-          PEMParser parser = new PEMParser(new StringReader(content(contents)));
-          for (Object block = parser.readObject(); block != null; block = parser.readObject()) {
-            if (block instanceof PEMEncryptedKeyPair
-                || block instanceof PKCS8EncryptedPrivateKeyInfo) {
-              throw refuse("its private key is encrypted; decrypt it with openssl pkey");
-            }
-            PrivateKeyInfo key =
-                block instanceof PEMKeyPair pair
-                    ? pair.getPrivateKeyInfo()
-                    : block instanceof PrivateKeyInfo info ? info : null;
-            if (key != null) {
-              return new JcaPEMKeyConverter().getPrivateKey(key);
-            }
-          }
-          throw refuse("has no private key (a block BEGIN PRIVATE KEY)");
-        });
+    for (PemBlock block : PemBlock.parse(content(contents))) {
+      if (block.type().endsWith("PRIVATE KEY")) {
+        if (block.isEncrypted()) {
+          throw refuse("its private key is encrypted; decrypt it with openssl pkey");
+        }
+        return parse("private key", () -> new JcaPEMKeyConverter().getPrivateKey(pkcs8(block)));
+      }
+    }
+    throw refuse("has no private key (a block BEGIN PRIVATE KEY)");
+  }
+
+  /** As in Go, the content tells the form: programs often write the wrong type above it. */
+  private static PrivateKeyInfo pkcs8(PemBlock block) throws IOException {
+    ASN1Sequence key = ASN1Sequence.getInstance(block.der());
+    ASN1Encodable afterVersion = key.getObjectAt(1);
+    if (afterVersion instanceof ASN1Integer) {
+      return new PrivateKeyInfo(
+          new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+          RSAPrivateKey.getInstance(key));
+    }
+    if (afterVersion instanceof ASN1OctetString) {
+      ECPrivateKey sec1 = ECPrivateKey.getInstance(key);
+      return new PrivateKeyInfo(
+          new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, sec1.getParametersObject()),
+          sec1);
+    }
+    return PrivateKeyInfo.getInstance(key);
   }
 
   /**
@@ -135,7 +152,7 @@ public record PemFile(String flag, Path path) {
         parse(
             "list of revoked certificates",
             () ->
-                CertificateFactory.getInstance(X509)
+                factory()
                     .generateCRLs(
                         new ByteArrayInputStream(
                             content(contents).getBytes(StandardCharsets.ISO_8859_1)))
@@ -146,6 +163,11 @@ public record PemFile(String flag, Path path) {
       throw refuse("has no list of revoked certificates (a block BEGIN X509 CRL)");
     }
     return lists;
+  }
+
+  private static CertificateFactory factory() throws GeneralSecurityException {
+    TolerantCertificateFactory.install();
+    return CertificateFactory.getInstance(TolerantCertificateFactory.X509);
   }
 
   TlsException refuse(String rule) {

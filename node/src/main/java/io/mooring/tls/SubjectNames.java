@@ -1,26 +1,24 @@
 package io.mooring.tls;
 
 import io.netty.util.NetUtil;
-import java.security.cert.CertificateParsingException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1String;
 import org.bouncycastle.asn1.x500.AttributeTypeAndValue;
 import org.bouncycastle.asn1.x500.RDN;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.jspecify.annotations.Nullable;
 
 /** Reads from a certificate whom it is for. */
 public final class SubjectNames {
-
-  /** Kinds of alternative names, as {@link X509Certificate#getSubjectAlternativeNames} has them. */
-  private static final int DNS_NAME = 2;
-
-  private static final int IP_ADDRESS = 7;
 
   private SubjectNames() {}
 
@@ -53,35 +51,87 @@ public final class SubjectNames {
    * @param host a DNS name or an IP address
    */
   public static boolean isFor(X509Certificate certificate, String host) {
-    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
-    for (List<?> name : alternativeNames(certificate)) {
-      int kind = (Integer) name.get(0);
-      if (address != null && kind == IP_ADDRESS) {
-        String other = (String) name.get(1);
-        if (Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(other))) {
-          return true;
-        }
-      } else if (address == null && kind == DNS_NAME && matches((String) name.get(1), host)) {
+    byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
+    InetAddress address = literal == null ? null : address(literal);
+    for (GeneralName name : alternativeNames(certificate)) {
+      boolean found =
+          address == null
+              ? name.getTagNo() == GeneralName.dNSName && matches(text(name), host)
+              : name.getTagNo() == GeneralName.iPAddress && address.equals(address(name));
+      if (found) {
         return true;
       }
     }
     return false;
   }
 
-  private static Collection<List<?>> alternativeNames(X509Certificate certificate) {
+  /** Returns whether a certificate without any DNS name has a host as its common name. */
+  static boolean isCommonNameFor(X509Certificate certificate, String host) {
+    String name = commonName(certificate);
+    return name != null
+        && NetUtil.createByteArrayFromIpAddressString(host) == null
+        && alternativeNames(certificate).stream()
+            .noneMatch(n -> n.getTagNo() == GeneralName.dNSName)
+        && matches(name, host);
+  }
+
+  /** Lists the hosts of a certificate for a message. */
+  static String hosts(X509Certificate certificate) {
+    List<String> hosts =
+        alternativeNames(certificate).stream()
+            .filter(
+                n -> n.getTagNo() == GeneralName.dNSName || n.getTagNo() == GeneralName.iPAddress)
+            .map(SubjectNames::text)
+            .toList();
+    return hosts.isEmpty() ? "no host" : String.join(", ", hosts);
+  }
+
+  /**
+   * Returns the alternative names. The JDK's method returns none if it dislikes one of them, such
+   * as a URI without a scheme.
+   */
+  static List<GeneralName> alternativeNames(X509Certificate certificate) {
+    byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
+    if (extension == null) {
+      return List.of();
+    }
     try {
-      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-      return names == null ? List.of() : names;
-    } catch (CertificateParsingException e) {
+      byte[] names = ASN1OctetString.getInstance(extension).getOctets();
+      return List.of(GeneralNames.getInstance(names).getNames());
+    } catch (IllegalArgumentException | IllegalStateException malformed) {
       return List.of();
     }
   }
 
-  private static boolean matches(String pattern, String host) {
+  /** Returns a name as people write it. */
+  static String text(GeneralName name) {
+    InetAddress address = name.getTagNo() == GeneralName.iPAddress ? address(name) : null;
+    return address == null ? name.getName().toString() : NetUtil.toAddressString(address);
+  }
+
+  /** Returns whether a DNS name of a certificate stands for a host. */
+  static boolean matches(String pattern, String host) {
     String wanted = pattern.toLowerCase(Locale.ROOT);
-    String name = host.toLowerCase(Locale.ROOT);
+    String absolute = host.toLowerCase(Locale.ROOT);
+    String name = absolute.endsWith(".") ? absolute.substring(0, absolute.length() - 1) : absolute;
     int dot = name.indexOf('.');
-    return wanted.equals(name)
-        || (wanted.startsWith("*.") && dot > 0 && wanted.substring(1).equals(name.substring(dot)));
+    return !name.isEmpty()
+        && (wanted.equals(name)
+            || (wanted.startsWith("*.")
+                && dot > 0
+                && wanted.substring(1).equals(name.substring(dot))));
+  }
+
+  private static @Nullable InetAddress address(GeneralName name) {
+    return address(ASN1OctetString.getInstance(name.getName()).getOctets());
+  }
+
+  /** An IPv4 address is equal to its form in IPv6. Returns null for a wrong length. */
+  private static @Nullable InetAddress address(byte[] octets) {
+    try {
+      return InetAddress.getByAddress(octets);
+    } catch (UnknownHostException wrongLength) {
+      return null;
+    }
   }
 }

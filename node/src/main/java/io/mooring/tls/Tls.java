@@ -4,6 +4,7 @@ import io.mooring.base.OwnerOnly;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Periodic;
 import io.mooring.eventloop.ThreadLoop;
+import io.mooring.tls.TlsConfig.KeyFiles;
 import io.mooring.tls.TlsConfig.SelfSigned;
 import io.mooring.tls.TlsConfig.Trust;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -19,10 +20,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,7 +43,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * TLS of one side of a member: of its client URLs, or of its peer URLs and its connections to other
- * members. It turns the settings into options of Vert.x, and takes up files that change.
+ * members. It turns the settings into options of Vert.x, and reloads files that change.
  *
  * <pre>
  *   files --every second--> key and trust managers <--each handshake-- listeners, connections
@@ -116,7 +121,8 @@ public final class Tls implements AutoCloseable {
     this.trustManager =
         parsed.authorities.isEmpty()
             ? null
-            : new ReloadableTrustManager(config.trust(), parsed.authorities, parsed.revocations);
+            : new ReloadableTrustManager(
+                config.trust(), parsed.authorities, parsed.revocations, clock);
   }
 
   /**
@@ -130,6 +136,7 @@ public final class Tls implements AutoCloseable {
       save(config.selfSigned().directory(), unsaved);
     }
     if (!contents.isEmpty()) {
+      warnOfValidity();
       thread = new ThreadLoop("certificates", fatal);
       new Periodic(thread, CHECK_INTERVAL_NS, this::refresh).start();
     }
@@ -222,7 +229,10 @@ public final class Tls implements AutoCloseable {
         return "the other side does not speak TLS";
       }
       if (cause instanceof CertPathBuilderException) {
-        return "none of the trusted authorities has signed the certificate of the other side";
+        return ChainVerifier.UNKNOWN_CA;
+      }
+      if (cause instanceof CertificateException && cause.getCause() == null) {
+        return String.valueOf(cause.getMessage());
       }
       if (cause instanceof SSLException && cause.getMessage() != null) {
         text = cause.getMessage(); // Vert.x wraps the exception that says more
@@ -241,7 +251,7 @@ public final class Tls implements AutoCloseable {
   }
 
   /**
-   * Takes up files that have changed. Until they fit together, everything stays as it is: a
+   * Reloads files that have changed. Until they fit together, everything stays as it is: a
    * certificate is often replaced a moment before its key. The log has one line if they still do
    * not fit at the next check.
    */
@@ -250,7 +260,7 @@ public final class Tls implements AutoCloseable {
       Map<PemFile, String> now = read();
       if (!now.equals(contents)) {
         set(parse(now));
-        LOG.info("took up changed files for TLS: {}", changed(now));
+        LOG.info("reloaded changed files for TLS: {}", changed(now));
         contents = now;
       }
       refusal = "";
@@ -262,10 +272,12 @@ public final class Tls implements AutoCloseable {
         LOG.warn("changed files for TLS are not taken up: {}", reason);
       }
     }
-    warnBeforeExpiry();
+    warnOfValidity();
   }
 
   private void set(Parsed parsed) {
+    checkNoWorse(config.listener(), listenerKey, parsed.listener);
+    checkNoWorse(config.connection(), connectionKey, parsed.connection);
     if (listenerKey != null && parsed.listener != null) {
       listenerKey.set(parsed.listener);
     }
@@ -278,6 +290,18 @@ public final class Tls implements AutoCloseable {
     }
   }
 
+  /** A valid certificate stays in use until its successor is valid, too. */
+  private void checkNoWorse(
+      @Nullable KeyFiles files, @Nullable ReloadableKeyManager used, @Nullable CertifiedKey next) {
+    Instant now = clock.get();
+    if (files != null
+        && used != null
+        && next != null
+        && CertifiedKey.invalidity(used.current().certificate(), now) == null) {
+      next.checkValid(files.certificate(), now);
+    }
+  }
+
   private String changed(Map<PemFile, String> now) {
     return String.join(
         ", ",
@@ -287,20 +311,50 @@ public final class Tls implements AutoCloseable {
             .toList());
   }
 
-  private void warnBeforeExpiry() {
+  /**
+   * Warns once a day of certificates that are not valid, or expire soon. As in etcd they do not
+   * stop a start: the clock may still be wrong, and other URLs work without them.
+   */
+  private void warnOfValidity() {
     Instant now = clock.get();
-    Instant end = expiry();
-    if (config.listener() != null
-        && end != null
-        && now.isAfter(end.minus(EXPIRY_WARNING))
-        && now.isAfter(nextExpiryWarning)) {
-      nextExpiryWarning = now.plus(WARNING_INTERVAL);
-      PemFile file = config.listener().certificate();
-      LOG.warn(
-          "{}: {} expires at {}; replace the file, a restart is not needed",
-          file.flag(),
-          file.path(),
-          end);
+    if (now.isAfter(nextExpiryWarning)) {
+      List<String> warnings = validityWarnings();
+      for (String warning : warnings) {
+        LOG.warn("{}; replace the file, a restart is not needed", warning);
+      }
+      nextExpiryWarning = warnings.isEmpty() ? now : now.plus(WARNING_INTERVAL);
+    }
+  }
+
+  /** Returns a line for each file whose certificates are not valid, or expire soon. */
+  List<String> validityWarnings() {
+    List<String> warnings = new ArrayList<>();
+    if (config.listener() != null && listenerKey != null) {
+      addWarning(config.listener().certificate(), listenerKey.current().certificate(), warnings);
+    }
+    if (config.connection() != null && connectionKey != null) {
+      addWarning(
+          config.connection().certificate(), connectionKey.current().certificate(), warnings);
+    }
+    PemFile authorities = config.trust().authorities();
+    if (authorities != null && trustManager != null) {
+      // While a CA is replaced, the file has the old and the new one.
+      Arrays.stream(trustManager.getAcceptedIssuers())
+          .max(Comparator.comparing(X509Certificate::getNotAfter))
+          .ifPresent(last -> addWarning(authorities, last, warnings));
+    }
+    return warnings;
+  }
+
+  private void addWarning(PemFile file, X509Certificate certificate, List<String> warnings) {
+    Instant now = clock.get();
+    Instant end = certificate.getNotAfter().toInstant();
+    String state = CertifiedKey.invalidity(certificate, now);
+    if (state == null && now.isAfter(end.minus(EXPIRY_WARNING))) {
+      state = "expires at " + end;
+    }
+    if (state != null) {
+      warnings.add(file.flag() + ": " + file.path() + " " + state);
     }
   }
 
@@ -314,20 +368,10 @@ public final class Tls implements AutoCloseable {
     Instant now = clock.get();
     Trust trust = config.trust();
     return new Parsed(
-        config.listener() == null ? null : CertifiedKey.parse(config.listener(), files, now),
-        config.connection() == null ? null : CertifiedKey.parse(config.connection(), files, now),
-        trust.authorities() == null ? List.of() : authorities(trust.authorities(), files, now),
+        config.listener() == null ? null : CertifiedKey.parse(config.listener(), files),
+        config.connection() == null ? null : CertifiedKey.parse(config.connection(), files),
+        trust.authorities() == null ? List.of() : trust.authorities().authorities(files),
         trust.revoked() == null ? List.of() : revocations(trust.revoked(), files, now));
-  }
-
-  private static List<X509Certificate> authorities(
-      PemFile file, Map<PemFile, String> files, Instant now) {
-    List<X509Certificate> all = file.certificates(files);
-    // While authorities are replaced, a file has old and new ones.
-    if (all.stream().allMatch(each -> now.isAfter(each.getNotAfter().toInstant()))) {
-      throw file.refuse("has only expired certificates");
-    }
-    return all;
   }
 
   private static List<X509CRL> revocations(PemFile file, Map<PemFile, String> files, Instant now) {

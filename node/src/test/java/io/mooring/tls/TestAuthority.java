@@ -84,7 +84,8 @@ public final class TestAuthority {
       }
       Trust any = new Trust(null, null, List.of(), List.of(), false);
       TrustManager[] trusted = {
-        new ReloadableTrustManager(any, List.of(authority.key().certificate()), List.of())
+        new ReloadableTrustManager(
+            any, List.of(authority.key().certificate()), List.of(), Instant::now)
       };
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(own, trusted, null);

@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
@@ -354,6 +355,23 @@ class TlsTest {
     assertThat(((ECPrivateKey) read).getS()).isEqualTo(secret);
   }
 
+  @Test
+  void theFirstKeyCountsWhateverIsAroundItAndWhateverItsTypeSays() throws Exception {
+    PrivateKey rsa = CertificateDraft.generate("RSA").getPrivate();
+    String others =
+        CertifiedKey.pem("DH PARAMETERS", new byte[] {1})
+            + CertifiedKey.pem("CERTIFICATE", new byte[] {2})
+            + "-----BEGIN NOTE-----\nnot * Base64\n-----END NOTE-----\n"
+            + "-----BEGIN CUT-----\n";
+    assertThat(key("RSA PRIVATE KEY", (others + pem(rsa)).replace("\n", " \r\n"))).isEqualTo(rsa);
+    assertThat(key("PRIVATE KEY", pem(rsa).replace("RSA PRIVATE", "PRIVATE"))).isEqualTo(rsa);
+    for (String algorithm : List.of("RSA", "EC", "Ed25519")) {
+      PrivateKey key = CertificateDraft.generate(algorithm).getPrivate();
+      String type = algorithm.toUpperCase(Locale.ROOT) + " PRIVATE KEY";
+      assertThat(key(type, CertifiedKey.pem(type, key.getEncoded()))).isEqualTo(key);
+    }
+  }
+
   private PrivateKey key(String type, String text) {
     assertThat(text).contains("BEGIN " + type + "-");
     PemFile file =
@@ -396,14 +414,33 @@ class TlsTest {
             .setPassword("secret".toCharArray());
     TestAuthority.write(key, pem(new JcaPKCS8Generator(good.key(), password.build())));
     assertRefused("a.key", "is encrypted");
+  }
 
+  @Test
+  @Covers("B70")
+  void certificatesThatAreNotValidAreWarnedOfAndNeverReplaceValidOnes() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("ca.crt");
     authority.write("a", authority.issue("server", Use.SERVER, now.minus(Duration.ofDays(31))));
-    assertRefused("a.crt", "has expired at ");
-    authority.write("a", authority.issue("server", Use.SERVER, now.plus(Duration.ofDays(1))));
-    assertRefused("a.crt", "is not valid before ");
+    Tls tls = tls(clients(List.of(), List.of(), false));
+    assertThat(tls.validityWarnings())
+        .singleElement()
+        .asString()
+        .startsWith("cert-file: " + directory.resolve("a.crt") + " has expired at ");
+    int port = listen(tls);
+    SSLContext client = authority.client(authority.issue("root", Use.CLIENT));
+    assertThatThrownBy(() -> ask(client, port)).hasMessageContaining("has expired at ");
+
+    authority.write("a", authority.issue("valid", Use.SERVER));
+    tls.refresh();
+    assertThat(tls.validityWarnings()).isEmpty();
+    authority.write("a", authority.issue("early", Use.SERVER, now.plus(Duration.ofDays(1))));
+    tls.refresh();
+    assertThat(subject(client, port)).isEqualTo("CN=valid");
+    assertThat(tls(ANYBODY).validityWarnings().toString()).contains("is not valid before ");
+
     now = now.plus(Duration.ofDays(31));
-    authority.write("a", authority.issue("server", Use.SERVER, now));
-    assertRefused("ca.crt", "has only expired certificates");
+    assertThat(tls.validityWarnings()).anyMatch(line -> line.startsWith("trusted-ca-file: "));
   }
 
   private static final Map<String, String> FLAGS =
