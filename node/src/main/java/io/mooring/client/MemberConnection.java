@@ -14,14 +14,16 @@ import io.mooring.client.MemberClient.RefusedException;
 import io.mooring.dial.ConnectFailure;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.server.config.ConfigException;
+import io.mooring.tls.ClientTls;
+import io.mooring.tls.TlsDiagnosis;
+import io.mooring.tls.TlsException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.HttpVersion;
-import io.vertx.core.net.PemKeyCertOptions;
-import io.vertx.core.net.PemTrustOptions;
+import java.net.ConnectException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -46,7 +48,7 @@ public final class MemberConnection implements AutoCloseable {
         --endpoints URL        a member [127.0.0.1:2379]
         --user NAME:PASSWORD   a user with the role root
         --password PASSWORD    if --user has only the name, as in ETCDCTL_PASSWORD
-        --cacert FILE          authority of the server's certificate
+        --cacert FILE          CA of the server's certificate
         --cert FILE            certificate of this client
         --key FILE             its key
       """;
@@ -60,9 +62,9 @@ public final class MemberConnection implements AutoCloseable {
   /** A change of users invalidates tokens with this text. A new login helps. */
   private static final String OLD_TOKEN = "revision of auth store is old";
 
-  private final Vertx vertx = Vertx.vertx(VertxLoop.options());
+  private final Vertx vertx;
   private final List<URI> members;
-  private final HttpClientOptions tls;
+  private final @Nullable ClientTls tls;
   private final @Nullable String user;
   private final @Nullable String password;
 
@@ -80,11 +82,16 @@ public final class MemberConnection implements AutoCloseable {
     String endpoints = options.getOrDefault("endpoints", "127.0.0.1:2379");
     List<URI> urls = Stream.of(endpoints.split(",", -1)).map(MemberConnection::endpoint).toList();
     boolean secure = "https".equals(urls.get(0).getScheme()) || options.containsKey("cacert");
-    tls = secure ? tls(options) : new HttpClientOptions();
+    tls = secure ? tls(options) : null;
     String scheme = secure ? "https://" : "http://";
     members = urls.stream().map(each -> URI.create(scheme + each.getRawAuthority())).toList();
     url = members.get(0);
-    client = new MemberClient(vertx, tls);
+    vertx = Vertx.vertx(VertxLoop.options());
+    client = newClient();
+  }
+
+  private MemberClient newClient() {
+    return tls == null ? new MemberClient(vertx) : new MemberClient(vertx, tls.options());
   }
 
   /**
@@ -133,7 +140,7 @@ public final class MemberConnection implements AutoCloseable {
       failed = false;
       url = members.get((members.indexOf(url) + 1) % members.size());
     }
-    client = new MemberClient(vertx, tls);
+    client = newClient();
   }
 
   /**
@@ -218,7 +225,7 @@ public final class MemberConnection implements AutoCloseable {
       return future.toCompletionStage().toCompletableFuture().get(limitSeconds, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      String text = address() + ": " + text(cause);
+      String text = address() + ": " + explain(cause);
       if (isFinal(cause)) {
         throw new StartException(text);
       }
@@ -230,6 +237,20 @@ public final class MemberConnection implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new StartException("interrupted");
     }
+  }
+
+  /** Returns the cause of a failure, which for TLS takes another connection. */
+  private String explain(Throwable cause) {
+    boolean connected =
+        !(cause instanceof ConnectException
+            || cause instanceof UnknownHostException
+            || cause instanceof TimeoutException);
+    boolean answered = cause instanceof RefusedException;
+    String diagnosis =
+        connected && !answered
+            ? TlsDiagnosis.explain(MemberUrl.host(url), MemberUrl.port(url), tls)
+            : null;
+    return diagnosis == null ? text(cause) : diagnosis;
   }
 
   private static boolean isFinal(Throwable cause) {
@@ -295,18 +316,11 @@ public final class MemberConnection implements AutoCloseable {
     throw ConfigException.rule("endpoints", text, "must be host:port or a URL with both");
   }
 
-  private static HttpClientOptions tls(Map<String, String> options) {
-    HttpClientOptions tls = new HttpClientOptions();
-    tls.setProtocolVersion(HttpVersion.HTTP_2).setSsl(true).setUseAlpn(true);
-    if ("true".equals(options.get("insecure-skip-tls-verify"))) {
-      tls.setTrustAll(true).setVerifyHost(false);
-    } else if (options.containsKey("cacert")) {
-      tls.setTrustOptions(new PemTrustOptions().addCertPath(options.get("cacert")));
+  private static ClientTls tls(Map<String, String> options) {
+    try {
+      return ClientTls.read(options, Instant::now);
+    } catch (TlsException e) {
+      throw ConfigException.rule(e.setting(), e.value(), e.rule());
     }
-    if (options.containsKey("cert") && options.containsKey("key")) {
-      tls.setKeyCertOptions(
-          new PemKeyCertOptions().addCertPath(options.get("cert")).addKeyPath(options.get("key")));
-    }
-    return tls;
   }
 }

@@ -66,11 +66,11 @@ class HealthCommandTest {
     assertThatThrownBy(() -> run(url))
         .isInstanceOf(StartException.class)
         .hasMessageContaining(url + "/health does not answer: Connection refused");
-    assertThatThrownBy(() -> run("https://localhost:2379"))
+    assertThatThrownBy(() -> run("ftp://localhost"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("must be http://HOST:PORT");
     assertThatThrownBy(() -> run("http://localhost:port/health"))
-        .isInstanceOf(StartException.class)
-        .hasMessageContaining("port");
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("localhost:port");
   }
 }
