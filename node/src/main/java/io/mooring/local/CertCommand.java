@@ -1,5 +1,9 @@
 package io.mooring.local;
 
+import static io.mooring.local.CertDirectory.AUTHORITY;
+import static io.mooring.local.CertDirectory.CLIENT_CA;
+import static io.mooring.local.CertDirectory.PEER_CA;
+
 import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
 import io.mooring.server.config.ConfigException;
@@ -17,19 +21,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
-/**
- * The command {@code mooring cert member|client}. It makes certificates, signed by two private
- * authorities that it creates when they are missing: one for clients and the URLs that they use,
- * one for the members among themselves. So a client's certificate is of no use on a peer URL.
- *
- * <pre>
- *   certs/authority/     the keys of both authorities
- *   certs/m1/            what member m1 needs
- *   certs/clients/ann/   what the client ann needs
- * </pre>
- */
+/** The command {@code mooring cert}, which makes the certificates of a {@link CertDirectory}. */
 public final class CertCommand {
 
   /** The text of {@code mooring cert --help}. */
@@ -37,29 +32,28 @@ public final class CertCommand {
       """
       Usage: mooring cert member NAME=HOST[,HOST...] ... [options]
              mooring cert client NAME ... [options]
+             mooring cert renew [NAME ...] [options]
 
       Makes certificates for members and clients, and prints the flags that use them. The first call
-      also makes the authorities that sign them. Nothing is ever overwritten.
+      for members also makes the CAs that sign them. Only renew overwrites files.
 
         member     certificates for client URLs and peer URLs. HOST is a name or an IP address by
                    which clients or other members reach the member
         client     certificates for clients. With --client-cert-auth, NAME is the user
+        renew      extends the certificates of these members and clients, or of all. Their keys stay
 
       Options:
         --dir DIRECTORY        where everything is kept [certs]
+        --ca-dir DIRECTORY     where the keys of the CAs are kept [DIRECTORY/authority]
         --days N               how long the certificates are valid, 1 to 3650 [365]
+        --new-ca               lets "client" make the CA, before there is any member
       """;
 
   private static final int DEFAULT_DAYS = 365;
   private static final int MAX_DAYS = 3_650;
-  private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(MAX_DAYS);
 
   /** A member also serves the clients on its own machine. */
   private static final List<String> LOCAL_HOSTS = List.of("localhost", "127.0.0.1", "::1");
-
-  private static final String AUTHORITY = "authority";
-  private static final String CLIENT_AUTHORITY = "client-ca";
-  private static final String PEER_AUTHORITY = "peer-ca";
 
   private final PrintStream out;
   private final Instant now;
@@ -67,12 +61,16 @@ public final class CertCommand {
   /** Names, with the hosts of members. */
   private final Map<String, List<String>> subjects = new LinkedHashMap<>();
 
-  private Path directory = Path.of("certs");
-  private int days = DEFAULT_DAYS;
+  private final CertDirectory directory;
+  private final int days;
 
-  private CertCommand(PrintStream out, Instant now) {
+  private CertCommand(CommandWords given, PrintStream out, Instant now) {
     this.out = out;
     this.now = now;
+    Path root = Path.of(given.flags().getOrDefault("dir", "certs"));
+    String cas = given.flags().get("ca-dir");
+    this.directory = new CertDirectory(root, cas == null ? root.resolve(AUTHORITY) : Path.of(cas));
+    this.days = given.number("days", 1, MAX_DAYS, DEFAULT_DAYS);
   }
 
   /**
@@ -85,18 +83,26 @@ public final class CertCommand {
    * @throws StartException if a file exists already or cannot be written
    */
   public static int run(List<String> words, Instant now, PrintStream out) {
-    CertCommand command = new CertCommand(out, now);
     String kind = words.isEmpty() ? "" : words.get(0);
-    boolean member = kind.equals("member");
-    if (!member && !kind.equals("client")) {
-      throw ConfigException.usage("cert: say member or client (see mooring cert --help)");
+    if (!List.of("member", "client", "renew").contains(kind)) {
+      throw ConfigException.usage("cert: say member, client or renew (see mooring cert --help)");
     }
-    command.parse(words.subList(1, words.size()), member);
+    CommandWords given =
+        CommandWords.parse(
+            "cert",
+            words.subList(1, words.size()),
+            Set.of("dir", "ca-dir", "days"),
+            kind.equals("client") ? Set.of("new-ca") : Set.of());
+    CertCommand command = new CertCommand(given, out, now);
+    given.arguments().forEach(word -> command.subject(word, kind.equals("member")));
+    if (given.arguments().isEmpty() && !kind.equals("renew")) {
+      throw ConfigException.usage("cert: give at least one name (see mooring cert --help)");
+    }
     try {
-      if (member) {
-        command.members();
-      } else {
-        command.clients();
+      switch (kind) {
+        case "member" -> command.members();
+        case "client" -> command.clients(given.isOn("new-ca"));
+        default -> command.renew();
       }
     } catch (IOException e) {
       throw new StartException("cert: " + e);
@@ -106,22 +112,12 @@ public final class CertCommand {
     return 0;
   }
 
-  private void parse(List<String> words, boolean member) {
-    CommandWords given = CommandWords.parse("cert", words, Set.of("dir", "days"), Set.of());
-    given.arguments().forEach(word -> subject(word, member));
-    directory = Path.of(given.flags().getOrDefault("dir", "certs"));
-    days = given.number("days", 1, MAX_DAYS, DEFAULT_DAYS);
-    if (subjects.isEmpty()) {
-      throw ConfigException.usage("cert: give at least one name (see mooring cert --help)");
-    }
-  }
-
   private void subject(String word, boolean member) {
     int equals = word.indexOf('=');
     String name = equals < 0 ? word : word.substring(0, equals);
     if (!name.matches("[\\w.@-]*\\w[\\w.@-]*")
         || name.equals(AUTHORITY)
-        || name.equals("clients")) {
+        || name.equals(CertDirectory.CLIENTS)) {
       throw ConfigException.rule(
           "cert", name, "must have only letters, digits and -_.@, and not be authority or clients");
     }
@@ -141,14 +137,16 @@ public final class CertCommand {
   }
 
   private void members() throws IOException {
-    List<Path> made = newDirectories(directory);
-    CertificateAuthority clients = authority(CLIENT_AUTHORITY);
-    CertificateAuthority peers = authority(PEER_AUTHORITY);
+    List<Path> made = newDirectories(directory::member);
+    directory.checkCreatable(CLIENT_CA);
+    directory.checkCreatable(PEER_CA);
+    CertificateAuthority clients = ca(CLIENT_CA, true);
+    CertificateAuthority peers = ca(PEER_CA, true);
     Duration validity = Duration.ofDays(days);
     for (Map.Entry<String, List<String>> member : subjects.entrySet()) {
       String name = member.getKey();
       List<String> hosts = member.getValue();
-      Path target = directory.resolve(name);
+      Path target = directory.member(name);
       Files.createDirectories(target, OwnerOnly.DIRECTORY);
       List<String> clientHosts =
           Stream.concat(hosts.stream(), LOCAL_HOSTS.stream()).distinct().toList();
@@ -158,8 +156,8 @@ public final class CertCommand {
       peers
           .issue(name, hosts, Use.PEER, now, validity)
           .write(target.resolve("peer.crt"), target.resolve("peer.key"));
-      writeAuthority(clients, target, CLIENT_AUTHORITY);
-      writeAuthority(peers, target, PEER_AUTHORITY);
+      writeAuthority(clients, target, CLIENT_CA);
+      writeAuthority(peers, target, PEER_CA);
     }
     print(made, "member");
     out.println(
@@ -182,16 +180,22 @@ public final class CertCommand {
         .formatted(target);
   }
 
-  private void clients() throws IOException {
-    List<Path> made = newDirectories(directory.resolve("clients"));
-    CertificateAuthority clients = authority(CLIENT_AUTHORITY);
+  private void renew() throws IOException {
+    new CertRenewal(directory, now, Duration.ofDays(days)).run(subjects.keySet(), out);
+  }
+
+  /** No existing member would accept a client of a new CA, so that must be asked for. */
+  private void clients(boolean newCa) throws IOException {
+    List<Path> made = newDirectories(directory::client);
+    directory.checkCreatable(CLIENT_CA);
+    CertificateAuthority clients = ca(CLIENT_CA, newCa);
     for (String name : subjects.keySet()) {
-      Path target = directory.resolve("clients").resolve(name);
+      Path target = directory.client(name);
       Files.createDirectories(target, OwnerOnly.DIRECTORY);
       clients
           .issue(name, List.of(), Use.CLIENT, now, Duration.ofDays(days))
           .write(target.resolve("client.crt"), target.resolve("client.key"));
-      writeAuthority(clients, target, CLIENT_AUTHORITY);
+      writeAuthority(clients, target, CLIENT_CA);
     }
     print(made, "client");
     out.println("Use them with https in the endpoints:");
@@ -212,48 +216,39 @@ public final class CertCommand {
               .formatted(target, kind, target.getFileName(), days));
     }
     out.println(
-        "keep %s in a safe place: its keys sign more certificates"
-            .formatted(directory.resolve(AUTHORITY)));
+        "keep %s in a safe place: its keys sign more certificates".formatted(directory.cas()));
     out.println();
   }
 
   /** Returns the directories of all names, which must not exist yet. */
-  private List<Path> newDirectories(Path parent) throws IOException {
-    Path authority = directory.resolve(AUTHORITY);
-    if (Files.exists(directory) && !Files.exists(authority) && !isEmpty(directory)) {
-      throw new StartException(
-          "cert: %s is missing, whose keys have signed the others in %s; put it back or use --dir"
-              .formatted(authority, directory));
-    }
-    List<Path> targets = subjects.keySet().stream().map(parent::resolve).toList();
+  private List<Path> newDirectories(Function<String, Path> place) {
+    List<Path> targets = subjects.keySet().stream().map(place).toList();
     for (Path target : targets) {
       if (Files.exists(target)) {
         throw new StartException(
-            "cert: " + target + " exists already; move it away to make new certificates");
+            "cert: %s exists already; use \"mooring cert renew\", or move it away for new keys"
+                .formatted(target));
       }
     }
     return targets;
   }
 
-  private static boolean isEmpty(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.findAny().isEmpty();
+  private CertificateAuthority ca(String name, boolean mayCreate) throws IOException {
+    if (mayCreate && !directory.hasCa(name)) {
+      CertificateAuthority created = directory.createCa(name, now);
+      out.println(
+          "made a new CA, %s: no existing cluster accepts what it signs"
+              .formatted(directory.caCertificate(name).toAbsolutePath()));
+      return created;
     }
-  }
-
-  /** Returns an authority from its files, which a first call creates. */
-  private CertificateAuthority authority(String name) throws IOException {
-    Path files = directory.resolve(AUTHORITY);
-    Path certificate = files.resolve(name + ".crt");
-    Path key = files.resolve(name + ".key");
-    if (Files.exists(certificate) || Files.exists(key)) {
-      return new CertificateAuthority(CertifiedKey.read(certificate, key, now));
+    CertificateAuthority ca = directory.readCa(name);
+    Instant end = ca.key().certificate().getNotAfter().toInstant();
+    if (now.isAfter(end)) {
+      throw new StartException(
+          "cert: %s has expired at %s; use \"mooring cert renew\" first"
+              .formatted(directory.caCertificate(name), end));
     }
-    Files.createDirectories(files, OwnerOnly.DIRECTORY);
-    CertificateAuthority created =
-        CertificateAuthority.create("mooring " + name, now, AUTHORITY_VALIDITY);
-    created.key().write(certificate, key);
-    return created;
+    return ca;
   }
 
   private static void writeAuthority(CertificateAuthority authority, Path target, String name)

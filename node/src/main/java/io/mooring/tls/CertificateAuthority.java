@@ -6,6 +6,8 @@ import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -23,8 +26,10 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
@@ -91,6 +96,56 @@ public record CertificateAuthority(CertifiedKey key) {
     return make(key, name, hosts, use, now, validity);
   }
 
+  /** Returns whether this CA has signed a certificate. */
+  public boolean hasSigned(X509Certificate certificate) {
+    try {
+      certificate.verify(key.certificate().getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Signs a certificate again, with the same key, names and uses.
+   *
+   * @param certificate one that this CA has signed, or its own
+   * @param now begin of the new validity
+   */
+  public X509Certificate renew(X509Certificate certificate, Instant now, Duration validity) {
+    try {
+      X509CertificateHolder old = new JcaX509CertificateHolder(certificate);
+      X509v3CertificateBuilder renewed =
+          begin(old.getIssuer(), old.getSubject(), certificate.getPublicKey(), now, validity);
+      if (old.hasExtensions()) {
+        for (ASN1ObjectIdentifier id : old.getExtensions().getExtensionOIDs()) {
+          renewed.addExtension(old.getExtension(id));
+        }
+      }
+      return sign(renewed, key.key());
+    } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
+      throw new IllegalStateException("renewing " + certificate.getSubjectX500Principal(), e);
+    }
+  }
+
+  private static X509v3CertificateBuilder begin(
+      X500Name issuer, X500Name subject, PublicKey key, Instant now, Duration validity) {
+    return new JcaX509v3CertificateBuilder(
+        issuer,
+        new BigInteger(SERIAL_NUMBER_BITS, new SecureRandom()).add(BigInteger.ONE),
+        Date.from(now.minus(CLOCK_TOLERANCE)),
+        Date.from(now.plus(validity)),
+        subject,
+        key);
+  }
+
+  private static X509Certificate sign(X509v3CertificateBuilder certificate, PrivateKey key)
+      throws GeneralSecurityException, OperatorCreationException {
+    return new JcaX509CertificateConverter()
+        .getCertificate(
+            certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+  }
+
   private static CertifiedKey make(
       @Nullable CertifiedKey issuer,
       String name,
@@ -99,26 +154,15 @@ public record CertificateAuthority(CertifiedKey key) {
       Instant now,
       Duration validity) {
     try {
-      SecureRandom random = new SecureRandom();
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-      generator.initialize(new ECGenParameterSpec("secp256r1"), random);
+      generator.initialize(new ECGenParameterSpec("secp256r1"), new SecureRandom());
       KeyPair pair = generator.generateKeyPair();
       X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, name).build();
+      X500Name issuerName = issuer == null ? subject : subjectOf(issuer.certificate());
       X509v3CertificateBuilder certificate =
-          new JcaX509v3CertificateBuilder(
-              issuer == null ? subject : subjectOf(issuer.certificate()),
-              new BigInteger(SERIAL_NUMBER_BITS, random).add(BigInteger.ONE),
-              Date.from(now.minus(CLOCK_TOLERANCE)),
-              Date.from(now.plus(validity)),
-              subject,
-              pair.getPublic());
+          begin(issuerName, subject, pair.getPublic(), now, validity);
       addExtensions(certificate, pair, issuer, hosts, use);
-      X509Certificate signed =
-          new JcaX509CertificateConverter()
-              .getCertificate(
-                  certificate.build(
-                      new JcaContentSignerBuilder("SHA256withECDSA")
-                          .build(issuer == null ? pair.getPrivate() : issuer.key())));
+      X509Certificate signed = sign(certificate, issuer == null ? pair.getPrivate() : issuer.key());
       return new CertifiedKey(pair.getPrivate(), List.of(signed));
     } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
       throw new IllegalStateException("making a certificate for " + name, e);

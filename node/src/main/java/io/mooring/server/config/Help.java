@@ -20,10 +20,10 @@ public final class Help {
                mooring cluster start|status|stop|kill N|restart N
                mooring demo
                mooring bench [LOAD ...]
-               mooring cert member|client ...
+               mooring cert member|client|renew ...
                mooring auth who-can KEY
                mooring config show [flags]
-               mooring health [URL]
+               mooring health [URL] ...
                mooring import --endpoints SOURCE --to TARGET
                mooring sim [--seed N]
                mooring snapshot save|status|restore FILE
