@@ -30,13 +30,13 @@
 
 # Storage
 
-# memory, lmdb or rocksdb; fixed by first start
+# memory, lmdb or rocksdb; a data directory keeps its own
 #storage-engine: lmdb
 
 # bytes of data at which writes are refused; 0: none (engine memory: by its heap)
 #quota-backend-bytes: 0
 
-# directory for the log, on a disk of its own; fixed by the first start
+# directory for the log, on a disk of its own
 #wal-dir:
 
 # for tests only: a power failure may lose answered writes and end the member for good

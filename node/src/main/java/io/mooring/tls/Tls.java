@@ -269,7 +269,7 @@ public final class Tls implements AutoCloseable {
       refusedChecks = reason.equals(refusal) ? refusedChecks + 1 : 1;
       refusal = reason;
       if (refusedChecks == 2) {
-        LOG.warn("changed files for TLS are not taken up: {}", reason);
+        LOG.warn("changed files for TLS are not reloaded: {}", reason);
       }
     }
     warnOfValidity();

@@ -86,18 +86,18 @@ public final class FlagCatalogue {
 
   private void storage() {
     group = Group.STORAGE;
-    honoured("storage-engine", Kind.TEXT, "lmdb", "memory, lmdb or rocksdb; fixed by first start");
+    honoured(
+        "storage-engine",
+        Kind.TEXT,
+        "lmdb",
+        "memory, lmdb or rocksdb; a data directory keeps its own");
     honoured(
         "quota-backend-bytes",
         Kind.BYTES,
         "0",
         "bytes of data at which writes are refused; 0: none (engine memory: by its heap)");
     noted("snapshot-count", Kind.NUMBER, "10000", "the log is cut as engines sync, by bytes");
-    honoured(
-        "wal-dir",
-        Kind.FILE,
-        "",
-        "directory for the log, on a disk of its own; fixed by the first start");
+    honoured("wal-dir", Kind.FILE, "", "directory for the log, on a disk of its own");
     honoured(
         "unsafe-no-fsync",
         Kind.SWITCH,
