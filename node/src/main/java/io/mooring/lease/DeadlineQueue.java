@@ -51,7 +51,7 @@ final class DeadlineQueue {
     final long[] grantIndex = new long[PAGE_SLOTS];
     final long[] ttlSeconds = new long[PAGE_SLOTS];
 
-    /** Without {@link #postponedNs}, like {@link #dueNs}. */
+    /** Without the {@link #grace}. */
     final long[] deadlineNs = new long[PAGE_SLOTS];
 
     final long[] dueNs = new long[PAGE_SLOTS];
@@ -68,8 +68,7 @@ final class DeadlineQueue {
   private int slotsUsed;
   private int firstFree = NOT_FOUND;
 
-  /** By how much all times are later than the pages say. */
-  private long postponedNs;
+  private PauseGrace grace = PauseGrace.NONE;
 
   DeadlineQueue() {
     clear();
@@ -125,8 +124,8 @@ final class DeadlineQueue {
     page.ids[at] = leaseId;
     page.grantIndex[at] = lease.grantIndex();
     page.ttlSeconds[at] = lease.ttlSeconds();
-    page.deadlineNs[at] = deadline - postponedNs;
-    page.dueNs[at] = deadline - postponedNs;
+    page.deadlineNs[at] = deadline;
+    page.dueNs[at] = deadline;
     page.flags[at] = 0;
     siftUp(size++, slot);
     return slot;
@@ -155,6 +154,7 @@ final class DeadlineQueue {
       slots[i].defaultReturnValue(NOT_FOUND);
     }
     pages.clear();
+    grace = PauseGrace.NONE;
     size = 0;
     slotsUsed = 0;
     firstFree = NOT_FOUND;
@@ -181,7 +181,7 @@ final class DeadlineQueue {
 
   /** Sets when a lease is due next; its deadline stays. */
   void dueAt(int slot, long ns) {
-    page(slot).dueNs[at(slot)] = ns - postponedNs;
+    page(slot).dueNs[at(slot)] = ns;
     siftUp(heapPosition(slot), slot);
     siftDown(heapPosition(slot), slot);
   }
@@ -196,15 +196,15 @@ final class DeadlineQueue {
   /** Moves a deadline further away. The lease stays due when it was, or is due at its deadline. */
   void extend(int slot, long deadline) {
     Check.that(deadline - deadlineNs(slot) >= 0, "a deadline moved closer (P18)", id(slot));
-    page(slot).deadlineNs[at(slot)] = deadline - postponedNs;
+    page(slot).deadlineNs[at(slot)] = deadline;
     if (dueNs(slot) - deadline > 0) {
       dueAt(slot, deadline);
     }
   }
 
-  /** Moves all times further away; the order of the leases stays the same. */
-  void postpone(long ns) {
-    postponedNs += ns;
+  /** Extends the deadlines that a pause has passed or come close to. Their leases stay due. */
+  void paused(long pauseNs, long nowNs, long maxGraceNs) {
+    grace = grace.after(pauseNs, nowNs, maxGraceNs);
   }
 
   long id(int slot) {
@@ -216,7 +216,7 @@ final class DeadlineQueue {
   }
 
   long deadlineNs(int slot) {
-    return page(slot).deadlineNs[at(slot)] + postponedNs;
+    return grace.extend(page(slot).deadlineNs[at(slot)], ttlSeconds(slot));
   }
 
   boolean has(int slot, int flag) {
@@ -256,7 +256,7 @@ final class DeadlineQueue {
   }
 
   private long dueNs(int slot) {
-    return page(slot).dueNs[at(slot)] + postponedNs;
+    return page(slot).dueNs[at(slot)];
   }
 
   private int heapPosition(int slot) {

@@ -190,7 +190,6 @@ final class Lessor {
     if (loading != from) {
       return; // another term has begun, or another load
     }
-    observePause();
     View view = consensus.view();
     for (int i = 0; i < timing.turnLeases(); i++) {
       if (!from.next()) {
@@ -230,7 +229,6 @@ final class Lessor {
    */
   void granted(@Nullable Lease current) {
     if (term != 0 && current != null && queue.find(current) == DeadlineQueue.NOT_FOUND) {
-      observePause();
       add(current, 0);
     }
   }
@@ -316,7 +314,7 @@ final class Lessor {
     queue.set(slot, RENEWED, true);
     long ttlSeconds = queue.ttlSeconds(slot);
     long deadlineNs = nowNs + seconds(ttlSeconds);
-    if (deadlineNs - queue.deadlineNs(slot) > 0) { // what promote() added may reach further
+    if (deadlineNs - queue.deadlineNs(slot) >= 0) { // what promote() added may reach further
       queue.extend(slot, deadlineNs);
     }
     queue.dueBy(slot, guard.lookNs(slot));
@@ -346,17 +344,16 @@ final class Lessor {
   }
 
   /**
-   * Moves all deadlines by the time for which this process has stood still: a signal or a
-   * hypervisor may have stopped it. Renewals that came in time may still be in the sockets, which
-   * the event loops of clients read only now. Called before a deadline is set or anything is
-   * decided by one, at least once in each tick.
+   * Gives leases a {@link PauseGrace grace} if this process has stood still: a signal or a
+   * hypervisor may have stopped it. Called before anything is decided by a deadline, at least once
+   * in each tick.
    */
   void observePause() {
     long nowNs = loop.nowNs();
     long pauseNs = nowNs - seenNs - timing.tickNs();
     seenNs = nowNs;
     if (pauseNs > timing.electionTimeoutNs()) {
-      queue.postpone(pauseNs);
+      queue.paused(pauseNs, nowNs, timing.requestTimeoutNs());
     }
   }
 

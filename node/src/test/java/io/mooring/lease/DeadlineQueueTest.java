@@ -25,10 +25,10 @@ class DeadlineQueueTest {
       DeadlineQueue queue = new DeadlineQueue();
       Map<Long, Model> model = new TreeMap<>();
       for (int step = 0; step < 600; step++) {
-        long id = random.nextInt(60) - 30;
+        long id = random.nextInt(60) - 30L;
         int slot = queue.find(id);
         assertThat(slot >= 0).as("seed %d", seed).isEqualTo(model.containsKey(id));
-        switch (random.nextInt(6)) {
+        switch (random.nextInt(5)) {
           case 0, 1 -> {
             long deadline = base + random.nextInt(1000);
             queue.schedule(new Lease(id, step, 0, 1), deadline);
@@ -44,11 +44,6 @@ class DeadlineQueueTest {
               queue.dueAt(slot, due);
               model.computeIfPresent(id, (i, m) -> new Model(m.ttl, m.deadline, due));
             }
-          }
-          case 4 -> {
-            long ns = random.nextInt(10);
-            queue.postpone(ns);
-            model.replaceAll((i, m) -> new Model(m.ttl, m.deadline + ns, m.due + ns));
           }
           default -> {
             if (slot >= 0) {

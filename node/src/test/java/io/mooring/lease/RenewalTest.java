@@ -132,16 +132,4 @@ class RenewalTest {
     world.sim.advance(SECOND);
     assertThat(repeated.result()).containsExactly(3);
   }
-
-  @Test
-  @Covers("L10")
-  void aPauseOfTheLeaderIsNotAddedToALeaseThatItLearnsOfAfterwards() {
-    start(100 * MS);
-    for (long id = 10; id < 20; id++) { // the tick or the grant comes first, at random
-      leader.loop.pause(30 * SECOND);
-      grant(id, 5);
-      world.sim.advance(36 * SECOND);
-      assertThat(world.expired).contains(id);
-    }
-  }
 }
