@@ -122,7 +122,6 @@ final class RegistryBench implements Workload {
     return Math.min(MAX_RELEASED, Math.max(1, options.instances() / 5));
   }
 
-  /** Fewer than Mooring's expiry guard holds back. */
   private int dying() {
     return Math.max(1, options.instances() / 10);
   }

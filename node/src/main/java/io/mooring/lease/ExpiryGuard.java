@@ -6,9 +6,8 @@ import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseKeys.Group;
 import io.mooring.lease.LeaseKeys.Share;
 import io.mooring.lease.LeaseKeys.Summary;
-import it.unimi.dsi.fastutil.ints.Int2ObjectOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
-import java.util.ArrayList;
+import it.unimi.dsi.fastutil.objects.ObjectArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +68,7 @@ final class ExpiryGuard {
   private final LongArrayList seriesStartNs = new LongArrayList();
 
   /** The leases with the flag {@link Lessor#RUNNING_OUT}, by slot. */
-  private final Int2ObjectOpenHashMap<RunningOut> runningOut = new Int2ObjectOpenHashMap<>();
+  private final ObjectArrayList<@Nullable RunningOut> runningOut = new ObjectArrayList<>();
 
   private ExpiryHold all = allLeases(0, 0);
 
@@ -82,7 +81,7 @@ final class ExpiryGuard {
   private static final class RunningOut {
     final int slot;
     final long baseline;
-    final List<Part> parts = new ArrayList<>(0);
+    List<Part> parts = List.of();
     boolean keysKnown;
     boolean hasLock;
     long keysReadNs;
@@ -114,6 +113,7 @@ final class ExpiryGuard {
     if (settings != null) {
       all = allLeases(settings.percent(), settings.minLeases());
       lookups().clear();
+      seriesStartNs.clear();
       runningOut.clear();
       groups.clear();
       reviewedNs = loop.nowNs();
@@ -141,6 +141,7 @@ final class ExpiryGuard {
       forget(slot, true);
       if (slot >= seriesStartNs.size()) {
         seriesStartNs.size(Math.max(slot + 1, 2 * seriesStartNs.size()));
+        runningOut.size(seriesStartNs.size());
       }
       seriesStartNs.set(slot, nowNs);
     } else if (!queue.has(slot, Lessor.REGULAR)
@@ -158,7 +159,8 @@ final class ExpiryGuard {
   /** Makes a lease an ordinary one again. */
   private void forget(int slot, boolean keepsKeys) {
     if (queue.has(slot, Lessor.RUNNING_OUT)) {
-      RunningOut lease = runningOut.remove(slot);
+      RunningOut lease = runningOut(slot);
+      runningOut.set(slot, null);
       lookups().cancel(lease);
       all.endRunningOut(1, lease.baseline);
       lease.parts.forEach(part -> leaveGroup(part, keepsKeys));
@@ -184,9 +186,13 @@ final class ExpiryGuard {
     queue.set(slot, Lessor.REGULAR, false);
     queue.set(slot, Lessor.RUNNING_OUT, true);
     RunningOut lease = new RunningOut(slot, all.beginRunningOut(1));
-    runningOut.put(slot, lease);
+    runningOut.set(slot, lease);
     lookups().addUrgent(lease);
     return true;
+  }
+
+  private RunningOut runningOut(int slot) {
+    return Check.present(runningOut.get(slot), "the lease does not run out");
   }
 
   private long runsOutNs(int slot) {
@@ -200,12 +206,10 @@ final class ExpiryGuard {
   // The keys of leases that run out.
 
   private void keysFound(RunningOut lease, Summary keys) {
-    for (Share share : keys.shares()) {
-      if (!lease.keysKnown) {
-        joinGroup(lease, share);
-      } else if (groups.containsKey(share.group())) {
-        groups.get(share.group()).resize(share.groupKeys()); // instances may have been replaced
-      }
+    if (lease.keysKnown) {
+      keys.shares().forEach(this::resizeGroup); // instances may have been replaced
+    } else if (!keys.shares().isEmpty()) {
+      lease.parts = keys.shares().stream().map(this::joinGroup).toList();
     }
     lease.keysKnown = true;
     lease.keysReadNs = loop.nowNs();
@@ -215,11 +219,17 @@ final class ExpiryGuard {
     }
   }
 
-  private void joinGroup(RunningOut lease, Share share) {
+  private Part joinGroup(Share share) {
     ExpiryHold hold = groups.computeIfAbsent(share.group(), ExpiryGuard::keysUnder);
     hold.resize(share.groupKeys());
-    lease.parts.add(
-        new Part(share.group(), hold, share.keys(), hold.beginRunningOut(share.keys())));
+    return new Part(share.group(), hold, share.keys(), hold.beginRunningOut(share.keys()));
+  }
+
+  private void resizeGroup(Share share) {
+    ExpiryHold hold = groups.get(share.group());
+    if (hold != null) {
+      hold.resize(share.groupKeys());
+    }
   }
 
   private static ExpiryHold keysUnder(Group group) {
@@ -243,7 +253,7 @@ final class ExpiryGuard {
     if (!queue.has(slot, Lessor.RUNNING_OUT) || nowNs - holdEndNs(slot) >= 0) {
       return false;
     }
-    RunningOut lease = runningOut.get(slot);
+    RunningOut lease = runningOut(slot);
     if (!lease.keysKnown || lease.hasLock) {
       return false;
     }
@@ -266,7 +276,7 @@ final class ExpiryGuard {
   void saved(int slot, long nowNs) {
     meter.saved.increment();
     all.saved(nowNs);
-    runningOut.get(slot).parts.forEach(part -> part.hold.saved(nowNs));
+    runningOut(slot).parts.forEach(part -> part.hold.saved(nowNs));
   }
 
   /** Starts look-ups, and ends holds that are over. Called after the due leases. */
@@ -281,6 +291,7 @@ final class ExpiryGuard {
       heldInGroups += hold.isHolding() && hold.decide(nowNs) ? hold.leasesRunningOut() : 0;
     }
     boolean holdsAll = all.isHolding() && all.decide(nowNs);
-    meter.held = holdsAll ? runningOut.size() : Math.min(runningOut.size(), heldInGroups);
+    int leases = all.leasesRunningOut();
+    meter.held = holdsAll ? leases : Math.min(leases, heldInGroups);
   }
 }

@@ -78,9 +78,10 @@ final class ExpiryHold {
    * @return the baseline to pass to {@link #endRunningOut}
    */
   long beginRunningOut(int weight) {
-    long baseline = healthy;
+    // Rounded down by at most 0.1%, so that a million leases share a few thousand entries.
+    long baseline = healthy - healthy % Math.max(1, Long.highestOneBit(healthy) >> 10);
     baselines.merge(baseline, 1, Integer::sum);
-    healthy -= weight;
+    healthy = Math.max(0, healthy - weight);
     runningOut += weight;
     leasesRunningOut++;
     return baseline;

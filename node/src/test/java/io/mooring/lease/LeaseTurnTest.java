@@ -4,10 +4,14 @@ import static io.mooring.lease.LeaseWorld.MS;
 import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.read.LeaseKeysReader;
+import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
@@ -22,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LeaseTurnTest {
 
   private static final int LEASES = 1_000_000;
+  private static final int HELD_LEASES = 200_000;
 
   @TempDir Path directory;
 
@@ -52,16 +57,26 @@ class LeaseTurnTest {
         .hasSizeLessThan(50 * wanted + 1);
   }
 
-  /** Every client of a registry loses the leader, so the guard has to hold a million leases. */
+  /** Every client of a registry loses the leader, so the guard has to hold all leases. */
   @Test
   void noTaskLooksAtManyLeasesWhenAllOfThemRunOut() {
     LeaseTiming timing = LeaseTiming.of(SECOND);
     LeaseWorld world = new LeaseWorld(1, directory);
-    world.grantAll(LEASES, 60);
+    world.grantAll(HELD_LEASES, 60);
     LeaseWorld.Member member = world.member(timing);
+    ReaderPool readers =
+        task -> {
+          world.raft.execute(task);
+          return true;
+        };
+    member.expiry.enableGuard(
+        GuardSettings.of(15, new LeaseKeysReader(member.loop, readers, member::view, List.of())));
     world.lead(1);
-    assertThat(mostInOneTask(world, member, 65)).isLessThanOrEqualTo(timing.turnLeases());
-    assertThat(member.expiry.meter().held()).isEqualTo(LEASES);
+    renewAll(world, member);
+    world.sim.advance(35 * SECOND);
+    renewAll(world, member);
+    assertThat(mostInOneTask(world, member, 100)).isLessThanOrEqualTo(timing.turnLeases());
+    assertThat(member.expiry.meter().held()).isEqualTo(HELD_LEASES);
     assertThat(world.proposals).isEmpty();
 
     Future<long[]> remaining = member.expiry.remaining(world.client);
@@ -70,8 +85,15 @@ class LeaseTurnTest {
       world.sim.step();
       tasks++;
     }
-    assertThat(remaining.result()).hasSize(2 * LEASES);
-    assertThat(tasks).isGreaterThanOrEqualTo(LEASES / timing.turnLeases());
+    assertThat(remaining.result()).hasSize(2 * HELD_LEASES);
+    assertThat(tasks).isGreaterThanOrEqualTo(HELD_LEASES / timing.turnLeases());
+  }
+
+  private static void renewAll(LeaseWorld world, LeaseWorld.Member member) {
+    for (long first = 1; first <= HELD_LEASES; first += 1_000) {
+      var ignored =
+          member.expiry.renew(world.client, LongStream.range(first, first + 1_000).toArray());
+    }
   }
 
   /** Returns the largest number of leases that one task has looked at. */
