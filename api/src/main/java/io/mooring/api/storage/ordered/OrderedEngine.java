@@ -476,10 +476,12 @@ public final class OrderedEngine implements MvccEngine {
   public EngineStats stats() {
     OrderedStore.Sizes sizes = closed.get() ? new OrderedStore.Sizes(0, 0, 0, 0) : store.sizes();
     long notDurableBytes = backlog.notDurableBytes();
+    // Rows that are durable in the history are written again, to pages that may be half empty.
+    long unwrittenBytes = notDurableBytes + 2 * writer.overlayBytes();
     return new EngineStats(
         sizes.allocatedBytes(),
         sizes.inUseBytes(),
-        notDurableBytes + sizes.reserveBytes() - (sizes.allocatedBytes() - sizes.inUseBytes()),
+        unwrittenBytes + sizes.reserveBytes() - (sizes.allocatedBytes() - sizes.inUseBytes()),
         notDurableBytes
             + writer.overlayBytes()
             + cache.usedBytes()
