@@ -9,7 +9,7 @@ public abstract class ClientWrite extends WriteTimes {
 
   /**
    * Whether the call has closed without a result. From then on the write is neither appended to the
-   * log nor sent to a leader. Called on the raft loop.
+   * log nor sent to a leader. Any thread.
    */
-  protected abstract boolean isAbandoned();
+  public abstract boolean isAbandoned();
 }

@@ -342,7 +342,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    * @return false when the queue is full and the messages were dropped
    */
   public boolean received(List<Message> messages, long bytes) {
-    if (messageInboxBytes.addAndGet(bytes) > maxMessageInboxBytes
+    // An empty queue takes any size: the leader may allow larger entries than this member.
+    long waitingBytes = messageInboxBytes.getAndAdd(bytes);
+    if ((waitingBytes > 0 && waitingBytes + bytes > maxMessageInboxBytes)
         || !messageInbox.offer(new ReceivedMessages(messages, bytes))) {
       messageInboxBytes.addAndGet(-bytes);
       return false;

@@ -76,7 +76,7 @@ final class ClusterNetwork implements RaftVerticle.Network, PeerEvents, Snapshot
                 config.urls().advertisePeer(),
                 core.tls().peers()),
             PeerConfig.of(
-                ConsensusSettings.maxEntryBytes(config), config.timing().electionTimeoutNs()),
+                ConsensusSettings.MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs()),
             this,
             leaderRequests);
   }

@@ -11,6 +11,13 @@ import java.util.concurrent.TimeUnit;
 /** Converts the settings of a member to those of its Raft driver. */
 final class ConsensusSettings {
 
+  /**
+   * The largest entry that another member may send. It may allow larger requests than this one, as
+   * during a rolling change of the setting, and a log cannot go on past an entry that is refused.
+   */
+  static final int MAX_PEER_ENTRY_BYTES =
+      NodeConfig.Limits.MAX_REQUEST_BYTES + Limits.MESSAGE_OVERHEAD_BYTES;
+
   private ConsensusSettings() {}
 
   /**
@@ -34,8 +41,8 @@ final class ConsensusSettings {
         .withMaxHeldLogBytes(config.limits().maxHeldLogBytes());
   }
 
-  /** Returns the size of the largest entry that a client can cause. */
-  static int maxEntryBytes(NodeConfig config) {
+  /** Returns the size of the largest entry that a client of this member can cause. */
+  private static int maxEntryBytes(NodeConfig config) {
     return config.limits().maxRequestBytes() + Limits.MESSAGE_OVERHEAD_BYTES;
   }
 }

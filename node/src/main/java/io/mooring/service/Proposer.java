@@ -97,8 +97,7 @@ public final class Proposer {
   }
 
   private Future<Outcome> submit(CallContext context, Command built) {
-    // The call may have closed while a token was checked, or an earlier request of it was served.
-    WireError refusal = context.isAbandoned() ? EtcdError.REQUEST_CANCELED : refuse(built);
+    WireError refusal = refuse(built);
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
@@ -108,6 +107,9 @@ public final class Proposer {
   }
 
   private Future<Outcome> begin(CallContext context, Command built) {
+    if (context.isAbandoned()) { // while its token or its size was checked
+      return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
+    }
     stats.proposalsBegun.increment();
     Write write = new Write(context, built);
     return consensus.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
@@ -128,7 +130,7 @@ public final class Proposer {
     }
 
     @Override
-    protected boolean isAbandoned() {
+    public boolean isAbandoned() {
       return call.isAbandoned();
     }
 

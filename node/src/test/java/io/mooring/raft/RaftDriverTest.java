@@ -56,6 +56,8 @@ class RaftDriverTest {
     assertThat(h.driver.received(List.of(), 4 << 20)).isFalse();
     h.scheduler.runReady();
     assertThat(h.driver.received(List.of(), 4 << 20)).isTrue();
+    h.scheduler.runReady();
+    assertThat(h.driver.received(List.of(), 20 << 20)).as("one large entry").isTrue();
   }
 
   /** The member table cannot store a joint configuration, so a restart would forget it. */
@@ -171,7 +173,7 @@ class RaftDriverTest {
             Long.MAX_VALUE,
             new ClientWrite() {
               @Override
-              protected boolean isAbandoned() {
+              public boolean isAbandoned() {
                 return h.scheduler.nowNs() > nowNs;
               }
             });

@@ -264,7 +264,8 @@ public record NodeConfig(
       List<GuardedPrefix> guardedPrefixes) {
 
     /** Members of all releases accept log entries of this size from each other. */
-    private static final int MAX_REQUEST_BYTES = 64 << 20;
+    /** The largest {@link #maxRequestBytes} of any member. */
+    public static final int MAX_REQUEST_BYTES = 64 << 20;
 
     private static final long MAX_QUOTA_BYTES = 1L << 50;
     private static final long MAX_STREAMS = 4_294_967_295L;
