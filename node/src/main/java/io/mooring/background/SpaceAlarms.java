@@ -30,9 +30,10 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>its own alarm, once its disks have room and a share of its quota is free for {@link
  *       #ROOM_NS};
- *   <li>while it leads, the alarms of members that were removed, or that have been unreachable for
- *       {@link #UNREACHABLE_NS}. They cannot do it themselves, and raise the alarm again if they
- *       return with a full store.
+ *   <li>while it leads, the alarms of members that were removed, or that for {@link
+ *       #UNREACHABLE_NS} have been unreachable or too far behind to have their own alarm in their
+ *       log. They cannot do it themselves, and raise the alarm again if they return with a full
+ *       store.
  * </ul>
  *
  * <p>An alarm under any other member id was raised by an operator, and stays until the operator
@@ -51,7 +52,7 @@ public final class SpaceAlarms {
    */
   static final long ROOM_NS = 1_000_000_000;
 
-  /** How long a member must be unreachable before its alarm is cleared. */
+  /** How long a member must be unreachable or lagging before its alarm is cleared. */
   static final long UNREACHABLE_NS = 10_000_000_000L;
 
   /**
@@ -74,9 +75,12 @@ public final class SpaceAlarms {
 
   /**
    * By id of a member with an alarm: since when the alarm may be over, because this member has room
-   * again or another one is unreachable.
+   * again or another one is unreachable or lagging.
    */
   private final Map<Long, Long> overSinceNs = new HashMap<>();
+
+  /** By id of a member with an alarm: the applied index at which this member first saw it. */
+  private final Map<Long, Long> raisedAtIndex = new HashMap<>();
 
   /** Proposals in flight; until all of them complete there are no new ones. */
   private int inFlight;
@@ -104,7 +108,7 @@ public final class SpaceAlarms {
     this.consensus = consensus;
     this.links = links;
     this.memberId = memberId;
-    this.own = AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
+    this.own = alarmOf(memberId);
     this.quotaBytes = quotaBytes;
     this.usedBytes = usedBytes;
     this.diskFull = diskFull;
@@ -129,6 +133,7 @@ public final class SpaceAlarms {
       propose(own, AlarmAction.ACTIVATE);
     }
     report(raised);
+    raisedAtIndex.keySet().removeIf(id -> !view.alarms().contains(alarmOf(id)));
     if (!view.alarms().noSpace()) {
       overSinceNs.clear();
       return;
@@ -163,9 +168,15 @@ public final class SpaceAlarms {
     if (leads && view.members().wasRemoved(raisedBy)) {
       return true;
     }
-    boolean unreachable =
-        leads && view.members().get(raisedBy) != null && links.connectedNs(raisedBy) < 0;
-    return lasts(raisedBy, unreachable, UNREACHABLE_NS);
+    long raisedAt = raisedAtIndex.computeIfAbsent(raisedBy, first -> view.appliedIndex());
+    long matchIndex = links.matchIndex(raisedBy);
+    boolean lagging = matchIndex != MemberLinks.UNKNOWN && matchIndex < raisedAt;
+    boolean absent = lagging || links.connectedNs(raisedBy) < 0;
+    return lasts(raisedBy, leads && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
+  }
+
+  private static AlarmMember alarmOf(long memberId) {
+    return AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
   /** Whether a sign that an alarm is over was there at all checks of a period. */

@@ -1,6 +1,8 @@
 package io.mooring.snapshot;
 
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
@@ -19,7 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Receives snapshots, one at a time. Each chunk is verified and loaded into a new engine at once,
  * so the disk holds the old state and the new one, and no file in between. The engine is synced
- * before Raft learns of the snapshot, and deleted unless Raft installs it.
+ * before Raft learns of the snapshot, and deleted unless Raft installs it. A load that the disk has
+ * no space for is given up, see {@link SnapshotSpace}.
  *
  * <p>When a stream breaks, the half-loaded engine waits for {@link #SUSPENDED_NS}, and a stream
  * with the same transfer id continues it. Any other snapshot replaces it at once: another leader
@@ -34,18 +37,22 @@ final class IncomingSnapshot implements SnapshotSink {
 
   private final Loop work;
   private final Engines engines;
+  private final SnapshotSpace space;
   private final Installer installer;
   private final InstallMeter meter;
 
   /** The newest stream of the snapshot that is being received or installed. The peer loop's. */
   private @Nullable Stream current;
 
-  /** The load that has an engine. The transfer loop's. */
-  private @Nullable Load loading;
+  /** The load that has an engine. Written on the transfer loop. */
+  private volatile @Nullable Load loading;
+
+  /** Last index of the newest snapshot that a leader has offered; 0 for none. */
+  private volatile long offeredIndex;
 
   /** Provides the engine for a snapshot. */
   interface Engines {
-    /** Opens an empty engine, if the disk has space for so many bytes. On the transfer loop. */
+    /** Opens an empty engine for so many bytes. On the transfer loop. */
     StandbyEngine open(long leastBytes) throws IOException;
   }
 
@@ -60,15 +67,18 @@ final class IncomingSnapshot implements SnapshotSink {
     INSTALLING
   }
 
-  IncomingSnapshot(Loop work, Engines engines, Installer installer, InstallMeter meter) {
+  IncomingSnapshot(
+      Loop work, Engines engines, SnapshotSpace space, Installer installer, InstallMeter meter) {
     this.work = work;
     this.engines = engines;
+    this.space = space;
     this.installer = installer;
     this.meter = meter;
   }
 
   @Override
   public @Nullable Arriving begin(Loop caller, Header header) {
+    offeredIndex = header.snapshot().metadata().last().index();
     Stream before = current;
     // The sender may notice a broken stream first, so the one before need not be suspended yet.
     if (before != null && before.state != State.INSTALLING && before.load.isResumedBy(header)) {
@@ -96,6 +106,13 @@ final class IncomingSnapshot implements SnapshotSink {
       throw new IOException("no snapshot of " + metadata.last() + " was received");
     }
     return Check.present(load.end(), "a complete snapshot has no engine");
+  }
+
+  /**
+   * Whether a snapshot is being loaded, or one was offered that is newer than a state. Any thread.
+   */
+  boolean isPending(long appliedIndex) {
+    return loading != null || offeredIndex > appliedIndex;
   }
 
   /** Deletes the engine of a snapshot that has not been handed over. On the transfer loop. */
@@ -202,31 +219,46 @@ final class IncomingSnapshot implements SnapshotSink {
         throw new IOException("the chunks before chunk " + number + " are missing");
       }
       if (number == loadedChunks) {
-        TransferReader into = reader == null ? open() : reader;
-        into.accept(chunk);
-        loadedChunks++;
-        if (into.complete()) {
-          sync(into.finish());
+        try {
+          load(chunk);
+        } catch (EngineException e) {
+          if (e.kind() == EngineException.Kind.FULL) {
+            throw space.exhausted(e.getMessage());
+          }
+          throw e;
         }
       }
       return durable && number == loadedChunks - 1;
     }
 
+    private void load(byte[] chunk) throws IOException {
+      TransferReader into = reader == null ? open() : reader;
+      MvccEngine engine = Check.present(standby, "no engine was opened").engine();
+      into.accept(chunk);
+      loadedChunks++;
+      space.check(engine, false);
+      if (into.complete()) {
+        sync(engine, into.finish());
+        space.check(engine, true);
+      }
+    }
+
     private TransferReader open() throws IOException {
       startedNs = work.nowNs();
+      space.admit(header.leastBytes());
       standby = engines.open(header.leastBytes());
       loading = this;
       reader = TransferReader.into(standby.engine());
       return reader;
     }
 
-    private void sync(EngineState state) throws IOException {
+    private void sync(MvccEngine engine, EngineState state) throws IOException {
       EntryId received = new EntryId(state.appliedIndex(), state.appliedTerm());
       if (!received.equals(last())) {
         throw new IOException("the received state is of " + received + ", not of " + last());
       }
       long syncNs = work.nowNs();
-      long durableIndex = Check.present(standby, "no engine was loaded").engine().sync();
+      long durableIndex = engine.sync();
       Check.that(
           durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
       meter.syncsNs().record(work.nowNs() - syncNs);

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A snapshot is loaded into a new engine beside the live one while it arrives. To install it,
  * this service exchanges the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS},
- * for reads that still use an older view; then it is closed and its directory deleted.
+ * for reads that still use an older view; then it is closed and its directory deleted. On a disk
+ * that is nearly full it is deleted at once.
  */
 public final class SnapshotService implements SnapshotTransport {
 
@@ -48,6 +50,11 @@ public final class SnapshotService implements SnapshotTransport {
   private final OutgoingSnapshot outgoing;
   private final IncomingSnapshot incoming;
   private final InstallMeter meter = new InstallMeter();
+  private final SnapshotSpace space;
+  private volatile LongSupplier marginBytes = () -> 0;
+
+  /** From the start of an installation until the engine that it has replaced is deleted. */
+  private volatile boolean exchanging;
 
   // The transfer loop's.
   private MvccEngine live;
@@ -101,7 +108,24 @@ public final class SnapshotService implements SnapshotTransport {
     this.memberListener = listener;
     this.carrier = carrier;
     this.outgoing = new OutgoingSnapshot(work, readers, apply);
-    this.incoming = new IncomingSnapshot(work, this::openStandby, carrier::received, meter);
+    this.space =
+        new SnapshotSpace(
+            work, directories, () -> live.stats().diskBytes(), () -> marginBytes.getAsLong());
+    this.incoming = new IncomingSnapshot(work, this::openStandby, space, carrier::received, meter);
+  }
+
+  /** Sets the free space that an installed snapshot must leave on the disk. */
+  public void keepFree(LongSupplier bytes) {
+    marginBytes = bytes;
+  }
+
+  /**
+   * Whether this member waits for a snapshot, loads one, or still has the engine that one replaced.
+   * Never blocks.
+   */
+  public boolean isReplacingState() {
+    // In this order: an installation sets the flag before it publishes its view.
+    return incoming.isPending(apply.view().appliedIndex()) || exchanging;
   }
 
   /** Sets the bytes that all outgoing snapshots together may send in a second; above 0. */
@@ -152,15 +176,6 @@ public final class SnapshotService implements SnapshotTransport {
     if (stopped || loaded != null) {
       throw new IOException("this member stops"); // or it would have installed the loaded one
     }
-    long free = directories.freeBytes();
-    if (free < leastBytes) {
-      throw new IOException(
-          "the disk is too full: at least "
-              + leastBytes
-              + " bytes are needed, "
-              + free
-              + " are free");
-    }
     return StandbyEngine.open(directories, opener, memberListener, leastBytes);
   }
 
@@ -189,13 +204,15 @@ public final class SnapshotService implements SnapshotTransport {
         () -> {
           try {
             StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
+            exchanging = true;
             StandbyEngine replaced = next.replace(live);
+            long retainNs = space.isShort(next.engine()) ? 0 : RETIRED_ENGINE_NS;
             apply
                 .replaceEngine(work, next.engine())
                 .onSuccess(
                     view -> {
                       loaded = null;
-                      retire(replaced);
+                      retire(replaced, retainNs);
                       live = next.engine();
                       meter.installing(false);
                       promise.tryComplete(view);
@@ -226,14 +243,15 @@ public final class SnapshotService implements SnapshotTransport {
     return promise.future();
   }
 
-  private void retire(StandbyEngine replaced) {
+  private void retire(StandbyEngine replaced, long retainNs) {
     retired.add(replaced);
-    work.timer(RETIRED_ENGINE_NS, () -> deleteRetired(replaced));
+    work.timer(retainNs, () -> deleteRetired(replaced));
   }
 
   private void deleteRetired(StandbyEngine replaced) {
     if (retired.remove(replaced)) {
       replaced.delete();
+      exchanging = !retired.isEmpty() || loaded != null;
     }
   }
 }

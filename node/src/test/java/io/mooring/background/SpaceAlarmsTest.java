@@ -10,6 +10,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.RemoveMember;
 import io.mooring.lease.LeaseWorld;
 import io.mooring.machine.Commands;
+import io.mooring.raft.MemberLinks;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,6 +31,7 @@ class SpaceAlarmsTest {
   private LeaseWorld.Member large;
   private LeaseWorld.Member withoutQuota;
   private boolean diskFull;
+  private long lagging;
 
   /** Below the small quota, but too close to it for clearing the alarm. */
   private long usedBytes = SMALL_QUOTA - 10;
@@ -48,8 +50,19 @@ class SpaceAlarmsTest {
   }
 
   private void start(LeaseWorld.Member member, long quotaBytes, BooleanSupplier diskFull) {
-    new SpaceAlarms(
-            member.loop, member, world.links, member.id, quotaBytes, () -> usedBytes, diskFull)
+    MemberLinks links =
+        new MemberLinks() {
+          @Override
+          public long connectedNs(long memberId) {
+            return world.links.connectedNs(memberId);
+          }
+
+          @Override
+          public long matchIndex(long memberId) {
+            return memberId == lagging ? 1 : member.view().appliedIndex();
+          }
+        };
+    new SpaceAlarms(member.loop, member, links, member.id, quotaBytes, () -> usedBytes, diskFull)
         .start();
   }
 
@@ -142,6 +155,17 @@ class SpaceAlarmsTest {
     world.unreachable.add(small.id);
     world.sim.advance(SpaceAlarms.UNREACHABLE_NS - LeaseWorld.SECOND);
     assertThat(raised()).as("it was reachable in the meantime").containsExactly(small.id);
+    world.sim.advance(3 * LeaseWorld.SECOND);
+    assertThat(raised()).isEmpty();
+  }
+
+  /** Its proposals reach the leader, but it never sees their results. */
+  @Test
+  void theLeaderClearsTheAlarmOfAMemberThatIsTooFarBehindToSeeIt() {
+    lagging = small.id;
+    raise(small.id);
+    world.sim.advance(SpaceAlarms.UNREACHABLE_NS - LeaseWorld.SECOND);
+    assertThat(raised()).containsExactly(small.id);
     world.sim.advance(3 * LeaseWorld.SECOND);
     assertThat(raised()).isEmpty();
   }

@@ -32,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 class IncomingSnapshotTest implements EngineDirectories {
 
   private static final long ID = 7;
+  private static final long LEAST_BYTES = 1_000_000;
+  private static final long MARGIN_BYTES = 5_000_000;
 
   @TempDir private Path directory;
   private final List<byte[]> chunks = new ArrayList<>();
@@ -40,6 +42,8 @@ class IncomingSnapshotTest implements EngineDirectories {
   private Loop caller;
   private Message.InstallSnapshot message;
   private IncomingSnapshot incoming;
+  private long freeBytes = Long.MAX_VALUE;
+  private long liveBytes;
 
   @BeforeEach
   void writeChunks() throws IOException {
@@ -60,10 +64,12 @@ class IncomingSnapshotTest implements EngineDirectories {
     SnapshotService.Opener opener =
         (in, listener, bytes) ->
             new MemoryEngineProvider().open(EngineConfig.of(in, listener, sender.pins));
+    Loop transfer = sender.scheduler.loop("transfer");
     incoming =
         new IncomingSnapshot(
-            sender.scheduler.loop("transfer"),
+            transfer,
             bytes -> StandbyEngine.open(this, opener, cause -> {}, bytes),
+            new SnapshotSpace(transfer, this, () -> liveBytes, () -> MARGIN_BYTES),
             (loop, snapshot) -> Future.succeededFuture(false),
             new InstallMeter());
   }
@@ -75,7 +81,7 @@ class IncomingSnapshotTest implements EngineDirectories {
   }
 
   private @Nullable Arriving begin(long id, int firstChunk) {
-    return incoming.begin(caller, new Header(message, 0, id, firstChunk));
+    return incoming.begin(caller, new Header(message, LEAST_BYTES, id, firstChunk));
   }
 
   /** Sends a range of the chunks on a new stream. */
@@ -137,9 +143,60 @@ class IncomingSnapshotTest implements EngineDirectories {
     assertThat(begin(ID, 3)).isNull();
   }
 
+  /** Sends one chunk, which the member must refuse for lack of space. */
+  private void assertRefused(Arriving stream, int chunk) {
+    Future<Boolean> loaded = stream.chunk(chunks.get(chunk));
+    sender.scheduler.runReady();
+    assertThat(loaded.cause()).hasMessageStartingWith("the disk is too full for the snapshot");
+    stream.abandon();
+  }
+
+  @Test
+  void aSnapshotThatWouldLeaveTheDiskFullIsRefusedAtOnce() {
+    freeBytes = MARGIN_BYTES + LEAST_BYTES - 1;
+    assertRefused(send(ID, 0, 0), 0);
+    assertThat(removed).as("no engine was opened").isEmpty();
+    assertThat(incoming.isPending(1)).isTrue();
+    assertThat(incoming.isPending(2)).as("it has caught up from the log").isFalse();
+  }
+
+  @Test
+  void theSpaceOfTheOldStateCountsButNotForTheLoadItself() {
+    liveBytes = 100 * MARGIN_BYTES;
+    freeBytes = MARGIN_BYTES / 5 + LEAST_BYTES - 1;
+    assertRefused(send(ID, 0, 0), 0);
+    freeBytes++;
+    send(ID + 1, 0, chunks.size());
+  }
+
+  @Test
+  void aLoadThatRunsOutOfSpaceIsGivenUpAndRepeatedOnlyWithMore() {
+    failLoadWith(MARGIN_BYTES + 2 * LEAST_BYTES);
+    assertRefused(send(ID + 1, 0, 0), 0);
+    assertThat(removed).as("no further engine was opened").hasSize(1);
+    freeBytes += LEAST_BYTES / 4;
+    send(ID + 2, 0, chunks.size());
+  }
+
+  @Test
+  void aLoadIsRepeatedWithTheSameSpaceAfterAWhile() {
+    failLoadWith(MARGIN_BYTES + 2 * LEAST_BYTES);
+    sender.scheduler.advance(SnapshotSpace.RETRY_NS);
+    send(ID + 1, 0, chunks.size());
+  }
+
+  private void failLoadWith(long bytes) {
+    freeBytes = bytes;
+    Arriving stream = send(ID, 0, 2);
+    freeBytes = MARGIN_BYTES - 1;
+    assertRefused(stream, 2);
+    assertThat(removed).hasSize(1);
+    freeBytes = bytes;
+  }
+
   @Override
   public long freeBytes() {
-    return Long.MAX_VALUE;
+    return freeBytes;
   }
 
   @Override
