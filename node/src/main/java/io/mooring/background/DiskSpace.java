@@ -3,12 +3,10 @@ package io.mooring.background;
 import io.mooring.api.storage.EngineException;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
+import io.mooring.read.DiskBudget;
 import java.io.File;
 import java.nio.file.Path;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +26,10 @@ import org.slf4j.LoggerFactory;
  *   the same after keys were deleted in LMDB,           100 + 300 - 20 left: not full,
  *     whose file has 300 MiB of free pages now           since the engine writes there first
  * </pre>
+ *
+ * <p>A member that needs a snapshot gets no entries, so refusing writes would not help it, and it
+ * could not see its alarm to clear it. Its disk is no reason for the alarm until the snapshot has
+ * replaced its state. Nor is the disk of a learner, which the cluster can do without.
  *
  * <p>Runs on a thread that may block, since a system call can wait for a network disk.
  */
@@ -52,18 +54,54 @@ public final class DiskSpace {
   /** On a small disk, this part of it is the floor. */
   static final int DISK_PART = 8;
 
-  private final Supplier<Disk> engineDisk;
-  private final Supplier<Disk> logDisk;
-  private final LongSupplier engineGrowthBytes;
-  private final BooleanSupplier logLacksSpace;
-  private final LongConsumer releaseSpace;
+  /** Deletes leave this part of the floor in any case, for the compaction after them. */
+  private static final int RESERVE_PART = 8;
+
+  /** Deletes may use this part of the free space even if the engine has announced a need for it. */
+  private static final int DELETE_PART = 8;
+
+  private final Storage storage;
+  private final DiskBudget budget = new DiskBudget();
   private final Periodic timer;
 
   /** Checks until the engine is asked again to release space. */
-  private int checksToRelease;
+  private int checksToRelease = RELEASE_CHECKS;
 
+  private volatile boolean low;
+  private volatile boolean nearlyFull;
   private volatile boolean full;
   private volatile long freeBytes = Long.MAX_VALUE;
+
+  /** What a member has on its disks. The methods about the engine fail while it is being closed. */
+  public interface Storage {
+
+    /** The disk that holds the engine. Blocks. */
+    Disk engineDisk();
+
+    /** The disk that holds the log. Blocks. */
+    Disk logDisk();
+
+    /**
+     * By how much the engine's files will grow when all that was committed is written; negative
+     * when they have free pages.
+     */
+    long engineGrowthBytes();
+
+    /** The last log index that {@link #engineGrowthBytes} includes. */
+    long engineIndex();
+
+    /** Whether the log has found no space for its next segment. */
+    boolean logLacksSpace();
+
+    /** Whether the member waits for a snapshot, or has two engines because of one. */
+    boolean isReplacingState();
+
+    /** Whether the member is a learner. */
+    boolean isLearner();
+
+    /** Asks the engine to release space, and tells it how much is free. Blocks. */
+    void releaseSpace(long freeBytes);
+  }
 
   /**
    * The size of a disk.
@@ -84,23 +122,9 @@ public final class DiskSpace {
    * Prepares the checks; nothing runs before {@link #start}.
    *
    * @param loop its tasks may block
-   * @param engineGrowthBytes by how much the engine's files will grow when all that was committed
-   *     is written; negative when they have free room
-   * @param logLacksSpace whether the log has found no room for its next segment
-   * @param releaseSpace asks the engine to release space, and tells it how much is free
    */
-  public DiskSpace(
-      Loop loop,
-      Supplier<Disk> engineDisk,
-      Supplier<Disk> logDisk,
-      LongSupplier engineGrowthBytes,
-      BooleanSupplier logLacksSpace,
-      LongConsumer releaseSpace) {
-    this.engineDisk = engineDisk;
-    this.logDisk = logDisk;
-    this.engineGrowthBytes = engineGrowthBytes;
-    this.logLacksSpace = logLacksSpace;
-    this.releaseSpace = releaseSpace;
+  public DiskSpace(Loop loop, Storage storage) {
+    this.storage = storage;
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
@@ -114,9 +138,32 @@ public final class DiskSpace {
     timer.stop();
   }
 
+  /**
+   * Whether less than twice the floor is free. The log then gives up what it holds for other
+   * members: one that is away must not bring about the alarm. Any thread, never blocks.
+   */
+  public boolean isLow() {
+    return low;
+  }
+
   /** Whether too little space is free for further data. Any thread, never blocks. */
+  public boolean isNearlyFull() {
+    return nearlyFull;
+  }
+
+  /** Whether that is a reason to refuse writes on all members. Any thread, never blocks. */
   public boolean isFull() {
     return full;
+  }
+
+  /** The space that deletes may use. Any thread. */
+  public DiskBudget budget() {
+    return budget;
+  }
+
+  /** The free space with which the engine's disk does not count as full. Blocks. */
+  public long marginBytes() {
+    return withHysteresis(floorBytes(storage.engineDisk(), ENGINE_FLOOR_BYTES));
   }
 
   /** Free bytes of the fuller disk; {@link Long#MAX_VALUE} when they are unknown. Any thread. */
@@ -125,23 +172,38 @@ public final class DiskSpace {
   }
 
   private void check() {
-    Disk engine = engineDisk.get();
-    Disk log = logDisk.get();
-    boolean lacksSpace =
-        isShort(engine, engineGrowth(), ENGINE_FLOOR_BYTES)
+    // Both before the disk, or it might be measured with an engine that is gone, or without an
+    // entry.
+    boolean replacing = storage.isReplacingState();
+    long index = askEngine(storage::engineIndex);
+    long growthBytes = askEngine(storage::engineGrowthBytes);
+    Disk engine = storage.engineDisk();
+    Disk log = storage.logDisk();
+    boolean wasNearlyFull = nearlyFull;
+    nearlyFull =
+        isShort(engine, growthBytes, ENGINE_FLOOR_BYTES)
             || isShort(log, 0, LOG_FLOOR_BYTES)
-            || logLacksSpace.getAsBoolean();
+            || storage.logLacksSpace();
+    low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
     freeBytes = Math.min(knownFreeBytes(engine), knownFreeBytes(log));
+    budget.measured(deleteBytes(engine, growthBytes), nearlyFull, index);
+    boolean lacksSpace =
+        nearlyFull && !replacing && !storage.isReplacingState() && !storage.isLearner();
     if (lacksSpace && !full) {
       LOG.warn(
           "the disk is nearly full: {} MiB are free; all members refuse writes that need space"
               + " (alarm NOSPACE) until there is more",
           freeBytes / MEBIBYTE);
-    } else if (!lacksSpace && full) {
+    } else if (nearlyFull && !wasNearlyFull) {
+      LOG.warn(
+          "the disk is nearly full: {} MiB are free; the other members go on, since this one is a"
+              + " learner or needs a snapshot",
+          freeBytes / MEBIBYTE);
+    } else if (!nearlyFull && wasNearlyFull) {
       LOG.info("the disk has room again: {} MiB are free", freeBytes / MEBIBYTE);
     }
     full = lacksSpace;
-    if (!full) {
+    if (!nearlyFull) {
       checksToRelease = RELEASE_CHECKS;
     } else if (--checksToRelease == 0) {
       checksToRelease = RELEASE_CHECKS;
@@ -151,28 +213,54 @@ public final class DiskSpace {
 
   private void release(long engineFreeBytes) {
     try {
-      releaseSpace.accept(engineFreeBytes);
+      storage.releaseSpace(engineFreeBytes);
     } catch (EngineException e) {
       // An engine reports its faults itself; this one may also have been closed or replaced.
       LOG.debug("the engine released no space: {}", e.getMessage());
     }
   }
 
-  private long engineGrowth() {
+  /**
+   * Deletes leave the floor of the log: the file of LMDB never shrinks, so the alarm would stay for
+   * good. That, or the worst case that an engine announces, may be more than is free. Small deletes
+   * go on then, since they are the way out.
+   */
+  private static long deleteBytes(Disk engine, long growthBytes) {
+    if (engine.totalBytes == 0) {
+      return DiskBudget.UNLIMITED;
+    }
+    long bytes = engine.freeBytes - floorBytes(engine, ENGINE_FLOOR_BYTES) / RESERVE_PART;
+    bytes = Math.min(bytes, DiskBudget.UNLIMITED);
+    long logBytes = withHysteresis(floorBytes(engine, LOG_FLOOR_BYTES));
+    return Math.max(0, Math.max(bytes - growthBytes - logBytes, bytes / DELETE_PART));
+  }
+
+  private static long askEngine(LongSupplier figure) {
     try {
-      return engineGrowthBytes.getAsLong();
+      return figure.getAsLong();
     } catch (EngineException e) {
       return 0; // the engine is being closed or replaced
     }
   }
 
-  /** Ends only with a quarter more than the floor, since the alarm would come and go otherwise. */
   private boolean isShort(Disk disk, long growthBytes, long mostFloorBytes) {
-    if (disk.totalBytes == 0) {
-      return false;
-    }
-    long floorBytes = Math.min(mostFloorBytes, disk.totalBytes / DISK_PART);
-    return disk.freeBytes - growthBytes < (full ? floorBytes / 4 * 5 : floorBytes);
+    long floorBytes = floorBytes(disk, mostFloorBytes);
+    return disk.totalBytes != 0
+        && disk.freeBytes - growthBytes < (nearlyFull ? withHysteresis(floorBytes) : floorBytes);
+  }
+
+  private static boolean isLow(Disk disk, long growthBytes) {
+    return disk.totalBytes != 0
+        && disk.freeBytes - growthBytes < 2 * floorBytes(disk, ENGINE_FLOOR_BYTES);
+  }
+
+  private static long floorBytes(Disk disk, long mostFloorBytes) {
+    return Math.min(mostFloorBytes, disk.totalBytes / DISK_PART);
+  }
+
+  /** A disk is full until a quarter more than its floor is free, or the alarm would come and go. */
+  private static long withHysteresis(long floorBytes) {
+    return floorBytes / 4 * 5;
   }
 
   private static long knownFreeBytes(Disk disk) {

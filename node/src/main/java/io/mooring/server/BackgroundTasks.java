@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   always          {@link ClusterReporter}   logs which member leads, and changes of members
+ *                   {@link DiskSpace}         watches free space, from a thread that may block
  *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
  *                   {@link AutoCompaction}    leader: compacts old revisions
  *                   {@link CorruptionCheck}   leader: lets the members compare their states
  *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
- *                   {@link DiskSpace}         watches free space, from a thread that may block
  *                   {@link PinExpiry}         ends reads that keep old revisions for too long
  *                   {@link RemovalWatch}      notices that the cluster has removed this member
  * </pre>
@@ -52,6 +52,7 @@ final class BackgroundTasks {
   static LeaseVerticle.Tasks of(
       Loop loop, MemberCore core, ReaderPool readers, LongSupplier failedCalls) {
     RaftDriver raft = core.raft();
+    Consensus guarded = core.guardedRaft(readers);
     long memberId = core.info().memberId();
     SpaceQuota quota = core.quota();
     LeaseTiming timing = LeaseTiming.of(core.config().timing().electionTimeoutNs());
@@ -73,25 +74,27 @@ final class BackgroundTasks {
             core.disk()::isFull);
     List<Task> whileServing = new ArrayList<>();
     whileServing.add(new Task(reporter::serving, reporter::stop));
-    AutoCompaction compaction = compaction(loop, raft, memberId, core.config().compaction());
+    AutoCompaction compaction = compaction(loop, guarded, memberId, core.config().compaction());
     if (compaction != null) {
       whileServing.add(new Task(compaction::start, compaction::stop));
     }
     whileServing.add(new Task(pins::start, pins::stop));
     whileServing.add(new Task(corruption::start, corruption::stop));
     whileServing.add(new Task(removal::start, removal::stop));
-    whileServing.add(new Task(core.disk()::start, core.disk()::stop));
     whileServing.add(new Task(space::start, space::stop));
     LeaseExpiry leases =
-        new LeaseExpiry(loop, raft, memberId, timing, core.apply().meter()::expiryNs);
+        new LeaseExpiry(loop, guarded, memberId, timing, core.apply().meter()::expiryNs);
     List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
     int guardPercent = core.config().limits().leaseExpiryGuard();
     if (guardPercent > 0 || !prefixes.isEmpty()) {
       leases.enableGuard(
           GuardSettings.of(guardPercent, new LeaseKeysReader(loop, readers, raft::view, prefixes)));
     }
-    return new LeaseVerticle.Tasks(
-        leases, List.of(new Task(reporter::start, reporter::stop)), whileServing);
+    List<Task> always =
+        List.of(
+            new Task(reporter::start, reporter::stop),
+            new Task(core.disk()::start, core.disk()::stop)); // known before the first delete
+    return new LeaseVerticle.Tasks(leases, always, whileServing);
   }
 
   private static @Nullable AutoCompaction compaction(

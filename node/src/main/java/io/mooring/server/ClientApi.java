@@ -245,7 +245,8 @@ final class ClientApi {
 
   private Proposer proposer(AccessControl access) {
     HeapGuard heap = new HeapGuard(revisions, new Random(new SecureRandom().nextLong()));
-    return new Proposer(consensus, access, headers, limits, serviceStats, budget, heap);
+    return new Proposer(
+        core.guardedRaft(readers), access, headers, limits, serviceStats, budget, heap);
   }
 
   /** Builds the service for requests that another member forwards to this one as leader. */

@@ -18,11 +18,14 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
+import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.Recovery;
+import io.mooring.read.ReaderPool;
 import io.mooring.read.SpaceQuota;
 import io.mooring.server.config.NodeConfig;
+import io.mooring.service.DeleteGuard;
 import io.mooring.service.MemberInfo;
 import io.mooring.service.ServiceLimits;
 import io.mooring.snapshot.SnapshotService;
@@ -95,14 +98,7 @@ final class MemberCore {
         Limits.LARGE_DELETE_KEYS,
         Limits.smaller(Limits.PREVIEW_BYTES, Limits.PREVIEW_BYTES_HEAP_PART));
     apply.warnAbove(config.logs().slow().applyNs());
-    disk =
-        new DiskSpace(
-            loops.files(),
-            storage::engineDisk,
-            storage::logDisk,
-            () -> apply.view().engine().stats().diskGrowthBytes(),
-            storage.log().meter()::lacksSpace,
-            freeBytes -> apply.view().engine().releaseSpace(freeBytes));
+    disk = new DiskSpace(loops.files(), new Disks());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
     ServerMetrics.register(metrics, info, limits(), loops.tlsOnPlaintext());
@@ -113,9 +109,52 @@ final class MemberCore {
         storage.log().meter(),
         storage.engineEvents().writesNs(),
         storage.pins());
-    StoreMetrics.registerDisk(metrics, disk::freeBytes, disk::isFull);
+    StoreMetrics.registerDisk(metrics, disk::freeBytes, disk::isNearlyFull);
     ApplyMetrics.register(metrics, apply);
     LeaseMetrics.registerApplied(metrics, apply);
+  }
+
+  /** What this member has on its disks. Asked only after {@link #start}. */
+  private final class Disks implements DiskSpace.Storage {
+    @Override
+    public DiskSpace.Disk engineDisk() {
+      return storage.engineDisk();
+    }
+
+    @Override
+    public DiskSpace.Disk logDisk() {
+      return storage.logDisk();
+    }
+
+    @Override
+    public long engineGrowthBytes() {
+      return apply.view().engine().stats().diskGrowthBytes();
+    }
+
+    @Override
+    public long engineIndex() {
+      return apply.view().engine().base().state().appliedIndex();
+    }
+
+    @Override
+    public boolean logLacksSpace() {
+      return storage.log().meter().lacksSpace();
+    }
+
+    @Override
+    public boolean isReplacingState() {
+      return Check.present(snapshots, "not started").isReplacingState();
+    }
+
+    @Override
+    public boolean isLearner() {
+      return apply.view().members().isLearner(info.memberId());
+    }
+
+    @Override
+    public void releaseSpace(long freeBytes) {
+      apply.view().engine().releaseSpace(freeBytes);
+    }
   }
 
   /** Builds what runs on the event loop of Raft. */
@@ -131,9 +170,10 @@ final class MemberCore {
             storage.engineEvents(),
             peers);
     transfers.limitSendRate(config.limits().snapshotSendRateBytes());
+    transfers.keepFree(disk::marginBytes);
     Recovery recovery =
         new Recovery(
-            new LogWriter(raftLoop, loops.log(), storage.log(), disk::isFull),
+            new LogWriter(raftLoop, loops.log(), storage.log(), disk::isLow),
             apply.view(),
             storage.bootstrap().joining());
     RaftDriver driver =
@@ -280,6 +320,11 @@ final class MemberCore {
   /** Once started. */
   RaftDriver raft() {
     return raft.driver();
+  }
+
+  /** Consensus for proposals that may delete keys: it refuses those that the disk cannot take. */
+  Consensus guardedRaft(ReaderPool readers) {
+    return new DeleteGuard(raft(), readers, disk.budget(), quota, info.memberId());
   }
 
   /** The event loop of Raft, once started. */

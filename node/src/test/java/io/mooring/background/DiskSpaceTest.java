@@ -3,13 +3,15 @@ package io.mooring.background;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.background.DiskSpace.Disk;
+import io.mooring.read.DiskBudget;
 import io.mooring.sim.SimScheduler;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class DiskSpaceTest {
+class DiskSpaceTest implements DiskSpace.Storage {
 
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
@@ -19,19 +21,15 @@ class DiskSpaceTest {
   private Disk logDisk = engineDisk;
   private long growthBytes;
   private boolean logLacksSpace;
+  private boolean replacingState;
+  private boolean learner;
+  private long engineIndex;
   private final List<Long> released = new ArrayList<>();
   private DiskSpace space;
 
   @BeforeEach
   void begin() {
-    space =
-        new DiskSpace(
-            scheduler.loop("files"),
-            () -> engineDisk,
-            () -> logDisk,
-            () -> growthBytes,
-            () -> logLacksSpace,
-            released::add);
+    space = new DiskSpace(scheduler.loop("files"), this);
     space.start();
   }
 
@@ -107,5 +105,95 @@ class DiskSpaceTest {
   void aDiskOfUnknownSizeIsNeverFull() {
     assertThat(isFullWith(0, 0)).isFalse();
     assertThat(space.freeBytes()).isEqualTo(Long.MAX_VALUE);
+    assertThat(space.budget().availableBytes()).isEqualTo(DiskBudget.UNLIMITED);
+  }
+
+  @Test
+  void theDiskOfAMemberThatNeedsASnapshotStopsNoWrites() {
+    replacingState = true;
+    assertThat(isFullWith(10 * MIB, GIB)).isFalse();
+    assertThat(space.isNearlyFull()).isTrue();
+    replacingState = false;
+    assertThat(isFullWith(10 * MIB, GIB)).isTrue();
+  }
+
+  @Test
+  void theDiskOfALearnerStopsNoWrites() {
+    learner = true;
+    assertThat(isFullWith(10 * MIB, GIB)).isFalse();
+    learner = false;
+    assertThat(isFullWith(10 * MIB, GIB)).isTrue();
+  }
+
+  @Test
+  void theLogOfAbsentMembersIsGivenUpBeforeTheAlarm() {
+    assertThat(isFullWith(256 * MIB, GIB)).isFalse();
+    assertThat(space.isLow()).isFalse();
+    assertThat(isFullWith(255 * MIB, GIB)).isFalse();
+    assertThat(space.isLow()).isTrue();
+  }
+
+  @Test
+  void deletesMayUseWhatTheEngineAndTheLogLeave() {
+    growthBytes = 20 * MIB;
+    isFullWith(100 * MIB, GIB);
+    assertThat(space.budget().availableBytes()).isEqualTo(24 * MIB);
+    growthBytes = 384 * MIB;
+    isFullWith(96 * MIB, GIB);
+    assertThat(space.budget().availableBytes()).as("small ones go on").isEqualTo(10 * MIB);
+    isFullWith(16 * MIB, GIB);
+    assertThat(space.budget().availableBytes()).isZero();
+  }
+
+  @Test
+  void aDeleteKeepsItsSpaceUntilTheEngineShowsIt() {
+    isFullWith(156 * MIB, GIB);
+    Objects.requireNonNull(space.budget().reserve(70 * MIB)).endAt(5);
+    engineIndex = 4;
+    isFullWith(156 * MIB, GIB);
+    assertThat(space.budget().reserve(31 * MIB)).isNull();
+    engineIndex = 5;
+    isFullWith(116 * MIB, GIB);
+    assertThat(space.budget().availableBytes()).isEqualTo(60 * MIB);
+  }
+
+  @Override
+  public Disk engineDisk() {
+    return engineDisk;
+  }
+
+  @Override
+  public Disk logDisk() {
+    return logDisk;
+  }
+
+  @Override
+  public long engineGrowthBytes() {
+    return growthBytes;
+  }
+
+  @Override
+  public long engineIndex() {
+    return engineIndex;
+  }
+
+  @Override
+  public boolean logLacksSpace() {
+    return logLacksSpace;
+  }
+
+  @Override
+  public boolean isReplacingState() {
+    return replacingState;
+  }
+
+  @Override
+  public boolean isLearner() {
+    return learner;
+  }
+
+  @Override
+  public void releaseSpace(long freeBytes) {
+    released.add(freeBytes);
   }
 }

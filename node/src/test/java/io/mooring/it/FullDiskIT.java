@@ -128,7 +128,7 @@ class FullDiskIT {
     }
   }
 
-  /** Deletes are still accepted, and the log has no room for them in the end. */
+  /** Deletes of absent keys are still accepted, and the log has no room for them in the end. */
   private static void writeToLog(RawClient client) {
     ByteString absent = ByteString.copyFrom(new byte[VALUE_BYTES]);
     for (int i = 0; i < MOST_VALUES && delete(client, absent, ByteString.EMPTY).ok(); i++) {}
