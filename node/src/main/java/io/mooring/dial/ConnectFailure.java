@@ -5,6 +5,7 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.unix.Errors;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
@@ -42,6 +43,9 @@ public final class ConnectFailure {
     }
     if (cause instanceof ConnectTimeoutException) {
       return "connection timed out";
+    }
+    if (cause instanceof TimeoutException) {
+      return "no answer in time";
     }
     if (isRefused(cause)) {
       return "connection refused";

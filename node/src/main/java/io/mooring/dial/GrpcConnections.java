@@ -1,5 +1,7 @@
 package io.mooring.dial;
 
+import io.mooring.base.Check;
+import io.mooring.eventloop.NettyChannel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -15,6 +17,8 @@ import java.net.URI;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A gRPC client with one connection for each URL. The pool of Vert.x cannot take its place: it
@@ -24,14 +28,28 @@ public final class GrpcConnections {
 
   private static final int PING_BYTES = 8;
 
+  /** HTTP/2 has 2^30 stream ids for a client, and Vert.x keeps a connection that has none left. */
+  private static final int MAX_CALLS = 1 << 29;
+
   private final Vertx vertx;
+  private final int maxCalls;
   private final Connector connector;
   private final GrpcClientOptions options;
 
   /** Connections that are open or being opened, and accept new calls. */
   private final Map<URI, Future<Connection>> connections = new ConcurrentHashMap<>();
 
-  private record Connection(HttpClientConnection http, GrpcClient grpc) {}
+  /**
+   * An open connection.
+   *
+   * @param forget makes later calls open another connection
+   */
+  private record Connection(
+      HttpClientConnection http,
+      GrpcClient grpc,
+      Runnable forget,
+      AtomicInteger calls,
+      AtomicBoolean pinging) {}
 
   /**
    * Creates a client without connections.
@@ -40,7 +58,12 @@ public final class GrpcConnections {
    * @param maxMessageBytes size of the largest message that it accepts
    */
   public GrpcConnections(Vertx vertx, Connector connector, int maxMessageBytes) {
+    this(vertx, connector, maxMessageBytes, MAX_CALLS);
+  }
+
+  GrpcConnections(Vertx vertx, Connector connector, int maxMessageBytes, int maxCalls) {
     this.vertx = vertx;
+    this.maxCalls = maxCalls;
     this.connector = connector;
     this.options = new GrpcClientOptions().setMaxMessageSize(maxMessageBytes);
   }
@@ -49,7 +72,13 @@ public final class GrpcConnections {
   public <I, O> Future<GrpcClientRequest<I, O>> request(URI url, ServiceMethod<O, I> method) {
     Future<Connection> connection = connections.get(url);
     return (connection == null ? connect(url) : connection)
-        .compose(open -> open.grpc.request(method));
+        .compose(
+            open -> {
+              if (open.calls.incrementAndGet() == maxCalls) {
+                open.forget.run(); // it closes when it is idle, or with this client
+              }
+              return open.grpc.request(method);
+            });
   }
 
   private Future<Connection> connect(URI url) {
@@ -63,10 +92,14 @@ public final class GrpcConnections {
         .compose(connector::connect) // also fails when the files for TLS cannot be read
         .map(
             http -> {
-              http.closeHandler(closed -> forget.run());
+              // Unlike a handler of Vert.x, this also runs if the connection has closed already.
+              Check.present(NettyChannel.of(http), "no channel")
+                  .closeFuture()
+                  .addListener(closed -> forget.run());
               http.goAwayHandler(goAway -> forget.run());
               // No public factory takes both a connection and options.
-              return new Connection(http, new GrpcClientImpl(vertx, options, http, false) {});
+              GrpcClient grpc = new GrpcClientImpl(vertx, options, http, false) {};
+              return new Connection(http, grpc, forget, new AtomicInteger(), new AtomicBoolean());
             })
         .onFailure(cause -> forget.run())
         .onComplete(opened);
@@ -82,14 +115,18 @@ public final class GrpcConnections {
     if (connection == null || !connection.succeeded()) {
       return;
     }
-    HttpClientConnection http = connection.result().http;
-    http.ping(Buffer.buffer(new byte[PING_BYTES]))
-        .timeout(timeoutNs, TimeUnit.NANOSECONDS)
-        .onFailure(
-            silent -> {
-              connections.remove(url, connection);
-              http.close();
-            });
+    Connection open = connection.result();
+    if (open.pinging.compareAndSet(false, true)) {
+      open.http
+          .ping(Buffer.buffer(new byte[PING_BYTES]))
+          .timeout(timeoutNs, TimeUnit.NANOSECONDS)
+          .onSuccess(pong -> open.pinging.set(false))
+          .onFailure(
+              silent -> {
+                open.forget.run();
+                open.http.close();
+              });
+    }
   }
 
   /** Closes all connections. */

@@ -114,7 +114,9 @@ final class PeerCalls {
     // Rounded up: 0 would mean no deadline.
     long leftMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
     if (call.isOver() || leftMs <= 0) {
-      request.cancel();
+      // Canceling a call that has sent nothing would never free its stream, of which a connection
+      // has 100. The member refuses an empty request, and does nothing else.
+      request.send(LeaderAsk.getDefaultInstance());
       return;
     }
     // After a timeout the other member can stop working on the request, too.

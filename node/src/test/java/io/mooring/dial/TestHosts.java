@@ -25,6 +25,10 @@ public final class TestHosts implements HostResolver.Lookup {
     }
   }
 
+  void remove(String name) {
+    names.remove(name);
+  }
+
   /** Blocks the lookups of a name until it is {@link #set}. */
   public void hold(String name) {
     names.put(name, new CompletableFuture<>());

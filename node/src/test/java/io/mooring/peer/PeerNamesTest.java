@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -76,6 +77,22 @@ class PeerNamesTest {
       cluster.hosts.set("two.test", "127.0.0.1");
     }
     await().until(() -> one.network.connectedForNs(2) >= 0);
+  }
+
+  /** There are more of them than the streams that a connection may have open. */
+  @Test
+  void requestsThatGaveUpDuringALookupHoldNoStreams() {
+    Peer one = cluster.member(1, NOWHERE);
+    cluster.hosts.hold("two.test");
+    list(one, "http://two.test", cluster.member(2).url());
+    try {
+      Future<?> late = Future.join(Stream.generate(() -> ask(one, 1)).limit(300).toList());
+      await().until(late::failed);
+    } finally {
+      cluster.hosts.set("two.test", "127.0.0.1");
+    }
+    PeerCluster.await(
+        Future.all(Stream.generate(() -> ask(one, 20 * SECOND_NS)).limit(300).toList()));
   }
 
   /** The old machine of the member has vanished without closing the connection. */
