@@ -66,6 +66,9 @@ final class SrvDiscovery {
     for (URI url : found) {
       boolean own =
           config.urls().advertisePeer().stream().anyMatch(mine -> PeerUrls.isSame(mine, url));
+      if (config.name().equals(String.valueOf(others))) {
+        others++; // the others are numbered until they publish their names
+      }
       String name = own ? config.name() : String.valueOf(others++);
       members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);
     }

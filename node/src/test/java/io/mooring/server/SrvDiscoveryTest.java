@@ -164,6 +164,16 @@ class SrvDiscoveryTest {
   }
 
   @Test
+  void aMemberMayHaveANumberAsItsName() {
+    NodeConfig config =
+        discover(
+            "--name=0",
+            "--discovery-srv=members",
+            "--initial-advertise-peer-urls=http://kv_1:2380");
+    assertThat(config.cluster().members()).containsOnlyKeys("0", "1");
+  }
+
+  @Test
   void aFailedLookupCountsOnlyWhenNoServiceIsFound() {
     String own = "--initial-advertise-peer-urls=http://localhost:2390";
     assertThat(discover("--discovery-srv=broken.test", own).cluster().members())
