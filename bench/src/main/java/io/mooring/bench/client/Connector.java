@@ -27,6 +27,7 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBeh
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.File;
 import java.io.IOException;
@@ -143,8 +144,11 @@ public final class Connector implements AutoCloseable {
                 if (server.tls() && tls != null) {
                   channel
                       .pipeline()
-                      .addLast(tls.newHandler(channel.alloc(), server.host(), server.port()))
-                      .addLast(new AfterHandshake(connection, result));
+                      .addLast(
+                          IrregularName.prepare(
+                              tls.newHandler(channel.alloc(), server.host(), server.port()),
+                              server.host()))
+                      .addLast(new AfterHandshake(server.host(), connection, result));
                 }
                 channel.pipeline().addLast(connection);
               }
@@ -162,10 +166,12 @@ public final class Connector implements AutoCloseable {
 
   /** Starts the connection once the server's certificate has been checked. */
   private static final class AfterHandshake extends ChannelInboundHandlerAdapter {
+    private final String host;
     private final Connection connection;
     private final CompletableFuture<Connection> result;
 
-    AfterHandshake(Connection connection, CompletableFuture<Connection> result) {
+    AfterHandshake(String host, Connection connection, CompletableFuture<Connection> result) {
+      this.host = host;
       this.connection = connection;
       this.result = result;
     }
@@ -173,11 +179,14 @@ public final class Connector implements AutoCloseable {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
       if (event instanceof SslHandshakeCompletionEvent handshake) {
-        if (handshake.isSuccess()) {
-          connection.start(ctx.pipeline().context(connection));
-        } else {
+        if (!handshake.isSuccess()) {
           result.completeExceptionally(
               new IOException("TLS: " + handshake.cause().getMessage(), handshake.cause()));
+        } else if (IrregularName.matches(ctx.pipeline().get(SslHandler.class), host)) {
+          connection.start(ctx.pipeline().context(connection));
+        } else {
+          result.completeExceptionally(new IOException("TLS: the certificate is not for " + host));
+          var unused = ctx.close();
         }
       }
       ctx.fireUserEventTriggered(event);
