@@ -53,6 +53,16 @@ class SnapshotStreamTest {
     await().until(() -> sink.abandoned.get() == 1);
   }
 
+  @Test
+  void aSnapshotReachesAMemberThatHasMoved() {
+    StuckSink sink = receive(0);
+    connect(one, URI.create("http://127.0.0.1:1"));
+    two.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), Set.of()));
+    await().until(() -> List.of(two.url()).equals(one.network.callUrls(2)));
+    one.network.sendSnapshot(2, 3, new Endless(), () -> {});
+    await().until(() -> sink.chunks.get() > 0);
+  }
+
   /** With one of these counts, the end of the stream is what fills the queue of vertx-grpc. */
   @Test
   @Covers("X22")
