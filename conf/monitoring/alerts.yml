@@ -89,18 +89,21 @@ groups:
             NOSPACE: writes are refused until keys are deleted or compacted, or the quota is raised;
             if mooring_disk_full is 1, until the disk has room.
             CORRUPT: this member's data differs from that of the others; replace the member.
+      # A member without mooring_quota_used_bytes, such as one of etcd, is judged by its bytes in use.
       - alert: MooringQuotaNearlyUsed
         expr: |
-          100 * etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(mooring|etcd).*"}
+          100 * (mooring_quota_used_bytes{job=~".*(mooring|etcd).*"}
+              or etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(mooring|etcd).*"})
             / (etcd_server_quota_backend_bytes{job=~".*(mooring|etcd).*"} > 0) > 90
         for: 10m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ $value | humanize }}% of the quota is used on {{ $labels.instance }}'
-          description: 'At 100% all writes are refused. Compact, delete keys, or raise quota-backend-bytes.'
+          description: 'At 100% all writes are refused. Compact, delete keys, or raise quota-backend-bytes; without a quota, enlarge the disk.'
       - alert: MooringQuotaFillsUp
         expr: |
-          predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(mooring|etcd).*"}[4h], 24 * 3600)
+          (predict_linear(mooring_quota_used_bytes{job=~".*(mooring|etcd).*"}[4h], 24 * 3600)
+              or predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(mooring|etcd).*"}[4h], 24 * 3600))
             > (etcd_server_quota_backend_bytes{job=~".*(mooring|etcd).*"} > 0)
         for: 30m
         labels: {severity: warning}

@@ -71,6 +71,7 @@ public final class DiskSpace {
   private volatile boolean nearlyFull;
   private volatile boolean full;
   private volatile long freeBytes = Long.MAX_VALUE;
+  private volatile long spareBytes;
 
   /** What a member has on its disks. The methods about the engine fail while it is being closed. */
   public interface Storage {
@@ -125,6 +126,7 @@ public final class DiskSpace {
    */
   public DiskSpace(Loop loop, Storage storage) {
     this.storage = storage;
+    this.spareBytes = spareBytes(storage.engineDisk(), 0);
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
@@ -171,6 +173,19 @@ public final class DiskSpace {
     return freeBytes;
   }
 
+  /**
+   * By how much the engine's files may grow until its disk counts as full; {@link Long#MAX_VALUE}
+   * when that is unknown. Any thread.
+   */
+  public long spareBytes() {
+    return spareBytes;
+  }
+
+  private static long spareBytes(Disk engine, long growthBytes) {
+    long reservedBytes = floorBytes(engine, ENGINE_FLOOR_BYTES) + Math.max(0, growthBytes);
+    return engine.totalBytes == 0 ? Long.MAX_VALUE : Math.max(0, engine.freeBytes - reservedBytes);
+  }
+
   private void check() {
     // Both before the disk, or it might be measured with an engine that is gone, or without an
     // entry.
@@ -179,6 +194,7 @@ public final class DiskSpace {
     long growthBytes = askEngine(storage::engineGrowthBytes);
     Disk engine = storage.engineDisk();
     Disk log = storage.logDisk();
+    spareBytes = spareBytes(engine, growthBytes);
     boolean wasNearlyFull = nearlyFull;
     nearlyFull =
         isShort(engine, growthBytes, ENGINE_FLOOR_BYTES)

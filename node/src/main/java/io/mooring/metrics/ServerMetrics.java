@@ -2,7 +2,6 @@ package io.mooring.metrics;
 
 import io.mooring.http.TlsOnPlaintextDetector;
 import io.mooring.service.MemberInfo;
-import io.mooring.service.ServiceLimits;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
@@ -30,10 +29,7 @@ public final class ServerMetrics {
 
   /** Registers the metrics of a member. */
   public static void register(
-      Registrar metrics,
-      MemberInfo member,
-      ServiceLimits limits,
-      TlsOnPlaintextDetector tlsOnPlaintext) {
+      Registrar metrics, MemberInfo member, TlsOnPlaintextDetector tlsOnPlaintext) {
     metrics.info("etcd_server_version", "Version.", "server_version", member.etcdVersion());
     metrics.gauges(
         "mooring_server_version",
@@ -57,10 +53,6 @@ public final class ServerMetrics {
         "Cluster version.",
         "cluster_version",
         patch > 0 ? cluster.substring(0, patch) : cluster);
-    metrics.gauge(
-        "etcd_server_quota_backend_bytes",
-        "Quota of live bytes; -1 without one.",
-        limits::shownQuotaBytes);
     metrics.gauges(
         "etcd_server_feature_enabled",
         "Whether what a gate stands for is in force.",

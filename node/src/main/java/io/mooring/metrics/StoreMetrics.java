@@ -8,6 +8,7 @@ import io.mooring.base.Histogram;
 import io.mooring.log.LogMeter;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.AlarmTable;
+import io.mooring.read.StoreCapacity;
 import io.mooring.read.StoreFigures;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -66,6 +67,22 @@ public final class StoreMetrics {
         () -> full.getAsBoolean() ? 1 : 0);
   }
 
+  /** Registers how large the store may grow, and how much of that it uses. */
+  public static void registerCapacity(
+      Registrar metrics, Supplier<View> view, StoreCapacity capacity) {
+    metrics.gauge(
+        "etcd_server_quota_backend_bytes",
+        "The quota; without one, the size that the disk permits.",
+        () -> {
+          long bytes = capacity.limitBytes(view.get());
+          return bytes == StoreCapacity.UNKNOWN ? Double.POSITIVE_INFINITY : bytes;
+        });
+    metrics.gauge(
+        "mooring_quota_used_bytes",
+        "Bytes that count towards etcd_server_quota_backend_bytes.",
+        () -> capacity.usedBytes(view.get()));
+  }
+
   /** Registers the hashes and snapshots that clients ask for. */
   public static void registerScans(Registrar metrics, ScanMeter scans) {
     metrics.histogram(
@@ -107,10 +124,10 @@ public final class StoreMetrics {
   }
 
   private void keys() {
-    metrics.gauge(
+    figure(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
-        "Bytes of live versions.",
-        () -> StoreFigures.liveBytes(view.get()));
+        "Bytes allocated that hold data.",
+        StoreFigures::inUseBytes);
     figure("etcd_debugging_mvcc_keys_total", "Keys alive.", StoreFigures::keyCount);
     metrics.gauge(
         "etcd_debugging_mvcc_current_revision", "Current revision.", () -> view.get().revision());

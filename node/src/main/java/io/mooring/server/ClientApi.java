@@ -36,6 +36,7 @@ import io.mooring.read.RangeReader;
 import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.RevisionLimit;
+import io.mooring.read.StoreCapacity;
 import io.mooring.server.config.NodeConfig;
 import io.mooring.service.AccessControl;
 import io.mooring.service.AuthService;
@@ -87,6 +88,7 @@ final class ClientApi {
   private final Vertx vertx;
   private final MemberInfo member;
   private final ServiceLimits limits;
+  private final StoreCapacity capacity;
   private final NodeConfig.Timing timing;
   private final RaftDriver consensus;
   private final ApplyDriver apply;
@@ -123,6 +125,7 @@ final class ClientApi {
     this.vertx = core.loops().vertx();
     this.member = core.info();
     this.limits = core.limits();
+    this.capacity = new StoreCapacity(core.quota(), core.disk()::spareBytes);
     this.timing = core.config().timing();
     this.consensus = core.raft();
     this.apply = core.apply();
@@ -152,6 +155,7 @@ final class ClientApi {
     ConnectionMetrics.register(metrics, core.loops().connections(), requests);
     GrpcMetrics.register(metrics, grpcStats);
     RequestMetrics.register(metrics, serviceStats, readers, budget);
+    StoreMetrics.registerCapacity(metrics, apply::view, capacity);
     StoreMetrics.registerScans(metrics, scans.meter());
     WatchMetrics.register(metrics, hubs);
     LeaseMetrics.registerClock(metrics, leases.meter());
@@ -231,7 +235,7 @@ final class ClientApi {
     locksAndElections(routes, new LocalClient(consensus, access, kv, lease, hub), proposer);
     EtcdRoutes.maintenance(
         routes,
-        new MaintenanceService(consensus, access, proposer, member, limits, consensus, scans));
+        new MaintenanceService(consensus, access, proposer, member, capacity, consensus, scans));
     EtcdRoutes.cluster(routes, clusterService(access, proposer));
     EtcdRoutes.auth(
         routes, new AuthService(consensus, access, proposer, logins.passwords(), logins.tokens()));

@@ -101,7 +101,7 @@ final class MemberCore {
     disk = new DiskSpace(loops.files(), new Disks());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
-    ServerMetrics.register(metrics, info, limits(), loops.tlsOnPlaintext());
+    ServerMetrics.register(metrics, info, loops.tlsOnPlaintext());
     ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
     StoreMetrics.register(
         metrics,

@@ -30,6 +30,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.Leadership;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.read.StoreCapacity;
 import io.mooring.read.StoreFigures;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
@@ -48,7 +49,7 @@ public final class MaintenanceService {
   private final AccessControl access;
   private final Proposer proposer;
   private final MemberInfo member;
-  private final ServiceLimits limits;
+  private final StoreCapacity capacity;
   private final Leadership leadership;
   private final StoreScans scans;
 
@@ -58,14 +59,14 @@ public final class MaintenanceService {
       AccessControl access,
       Proposer proposer,
       MemberInfo member,
-      ServiceLimits limits,
+      StoreCapacity capacity,
       Leadership leadership,
       StoreScans scans) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
     this.member = member;
-    this.limits = limits;
+    this.capacity = capacity;
     this.leadership = leadership;
     this.scans = scans;
   }
@@ -82,9 +83,8 @@ public final class MaintenanceService {
         StatusResponse.newBuilder()
             .setVersion(member.etcdVersion())
             .setDbSize(store.allocatedBytes())
-            // JSON leaves out a zero, but clients of etcd always find this number.
-            .setDbSizeInUse(Math.max(1, store.liveBytes()))
-            .setDbSizeQuota(limits.shownQuotaBytes())
+            .setDbSizeInUse(store.inUseBytes())
+            .setDbSizeQuota(capacity.limitBytes(view))
             .setLeader(raft.leaderId())
             .setRaftIndex(raft.commitIndex())
             .setRaftAppliedIndex(raft.appliedIndex())

@@ -15,11 +15,6 @@ public record ServiceLimits(int maxRequestBytes, int maxTxnOps, long quotaBytes)
   public static final ServiceLimits DEFAULT =
       new ServiceLimits(Limits.REQUEST_BYTES, Limits.TXN_OPERATIONS, 0);
 
-  /** Returns the quota for Status and metrics, where -1 means no quota, as in etcd. */
-  public long shownQuotaBytes() {
-    return quotaBytes > 0 ? quotaBytes : -1;
-  }
-
   /** Returns the largest gRPC message that a client may send. */
   public int maxMessageBytes() {
     return maxRequestBytes + Limits.MESSAGE_OVERHEAD_BYTES;

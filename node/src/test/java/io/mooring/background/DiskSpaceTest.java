@@ -50,6 +50,16 @@ class DiskSpaceTest implements DiskSpace.Storage {
   }
 
   @Test
+  void theSpareSpaceEndsWhereTheDiskIsFull() {
+    assertThat(space.spareBytes()).as("before a check").isEqualTo(100 * GIB - 128 * MIB);
+    growthBytes = 64 * MIB;
+    assertThat(isFullWith(200 * MIB, GIB)).isFalse();
+    assertThat(space.spareBytes()).isEqualTo(8 * MIB);
+    assertThat(isFullWith(190 * MIB, GIB)).isTrue();
+    assertThat(space.spareBytes()).isZero();
+  }
+
+  @Test
   void aSmallDiskHasALowerFloor() {
     assertThat(isFullWith(70 * MIB, 512 * MIB)).isFalse();
     assertThat(isFullWith(60 * MIB, 512 * MIB)).isTrue();

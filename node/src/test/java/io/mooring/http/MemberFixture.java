@@ -24,6 +24,7 @@ import io.mooring.read.RangeReader;
 import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.SpaceQuota;
+import io.mooring.read.StoreCapacity;
 import io.mooring.service.AccessControl;
 import io.mooring.service.AuthService;
 import io.mooring.service.ClusterService;
@@ -143,8 +144,10 @@ public final class MemberFixture implements AutoCloseable {
     EtcdRoutes.lock(routes, new LockService(client, queue, proposer));
     EtcdRoutes.election(
         routes, new ElectionService(consensus, client, queue, proposer, ELECTION_TIMEOUT_NS));
+    StoreCapacity capacity =
+        new StoreCapacity(new SpaceQuota(limits.quotaBytes(), false), () -> 1L << 30);
     EtcdRoutes.maintenance(
-        routes, new MaintenanceService(consensus, access, proposer, INFO, limits, peers, scans));
+        routes, new MaintenanceService(consensus, access, proposer, INFO, capacity, peers, scans));
     EtcdRoutes.cluster(
         routes,
         new ClusterService(

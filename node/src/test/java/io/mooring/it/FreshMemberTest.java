@@ -2,11 +2,14 @@ package io.mooring.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.LeaseStatus;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import java.nio.file.Path;
@@ -19,6 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FreshMemberTest {
 
   private static final String QUOTA = "etcd_server_quota_backend_bytes";
+  private static final String IN_USE = "etcd_mvcc_db_total_size_in_use_in_bytes";
+  private static final String USED = "mooring_quota_used_bytes";
 
   @TempDir Path directory;
 
@@ -26,35 +31,49 @@ class FreshMemberTest {
     return TestNode.engines();
   }
 
-  /**
-   * {@code etcdctl endpoint status} divides by the size, so it must not be 0. It also shows the
-   * quota next to the size.
-   */
+  /** {@code etcdctl endpoint status} divides by the size, and prints a negative quota as 18 EB. */
   @ParameterizedTest
   @MethodSource("engines")
-  void emptyStoreReportsASizeAboveZero(String engine) {
+  void aNewStoreIsInUseAndMayGrowAsFarAsItsDiskOrHeapPermits(String engine) {
     try (TestNode node = TestNode.start(directory, engine);
         RawClient client = new RawClient(node.clientPort())) {
       StatusResponse status = status(client);
-      assertThat(status.getDbSizeInUse()).isPositive();
-      assertThat(status.getDbSize()).isGreaterThanOrEqualTo(status.getDbSizeInUse());
-      assertThat(MetricsPage.of(node.clientPort()).value("etcd_mvcc_db_total_size_in_bytes"))
-          .isPositive();
+      MetricsPage metrics = MetricsPage.of(node.clientPort());
+      long mostBytes =
+          engine.equals("memory")
+              ? Runtime.getRuntime().maxMemory()
+              : directory.toFile().getTotalSpace();
+      assertThat(status.getDbSize()).isPositive();
+      assertThat(status.getDbSizeInUse()).isBetween(status.getDbSize() / 2, status.getDbSize());
+      assertThat(status.getDbSizeQuota()).isBetween(status.getDbSize() + 1, mostBytes);
+      double size = metrics.value("etcd_mvcc_db_total_size_in_bytes");
+      assertThat(size).isPositive();
+      assertThat(metrics.value(IN_USE)).isBetween(size / 2, size);
+      assertThat(metrics.value(QUOTA)).isBetween(size + 1, (double) mostBytes);
+    }
+  }
+
+  /** What the engine needs for each key is in use too: no defragmentation would free it. */
+  @Test
+  void theMemoryEngineHasNoUnusedSpaceAndItsQuotaCountsTheHeap() {
+    try (TestNode node = TestNode.start(directory, "memory");
+        RawClient client = new RawClient(node.clientPort())) {
+      for (int i = 0; i < 100; i++) {
+        put(client, "k" + i);
+      }
+      StatusResponse status = status(client);
+      assertThat(status.getDbSizeInUse()).isEqualTo(status.getDbSize());
+      assertThat(MetricsPage.of(node.clientPort()).value(USED)).isEqualTo(status.getDbSize());
     }
   }
 
   @Test
   void statusAndMetricsShowTheSameQuota() {
-    try (TestNode node = TestNode.start(directory.resolve("a"), "lmdb");
-        RawClient client = new RawClient(node.clientPort())) {
-      assertThat(status(client).getDbSizeQuota()).as("none").isEqualTo(-1);
-      assertThat(MetricsPage.of(node.clientPort()).value(QUOTA)).isEqualTo(-1);
-    }
-    try (TestNode node =
-            TestNode.start(directory.resolve("b"), "lmdb", "--quota-backend-bytes=100000000");
+    try (TestNode node = TestNode.start(directory, "lmdb", "--quota-backend-bytes=100000000");
         RawClient client = new RawClient(node.clientPort())) {
       assertThat(status(client).getDbSizeQuota()).isEqualTo(100_000_000);
       assertThat(MetricsPage.of(node.clientPort()).value(QUOTA)).isEqualTo(100_000_000);
+      assertThat(MetricsPage.of(node.clientPort()).value(USED)).as("keys and values").isZero();
     }
   }
 
@@ -86,6 +105,12 @@ class FreshMemberTest {
           .extracting(LeaseStatus::getID)
           .containsExactly(2L, 4L, 3L, 1L);
     }
+  }
+
+  private static void put(RawClient client, String key) {
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    assertThat(client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).ok())
+        .isTrue();
   }
 
   private static StatusResponse status(RawClient client) {

@@ -139,6 +139,7 @@ class MetricsPageTest {
           "process_max_fds",
           "process_start_time_seconds",
           "mooring_disk_free_bytes",
+          "mooring_quota_used_bytes",
           "mooring_disk_full",
           "mooring_engine_backlog_entries",
           "mooring_engine_backlog_bytes",

@@ -279,7 +279,7 @@ class KvServiceTest {
             StatusRequest.getDefaultInstance(),
             StatusResponse.getDefaultInstance());
     assertThat(status.getVersion()).isEqualTo("3.7.1");
-    assertThat(status.getDbSizeQuota()).isEqualTo(-1);
+    assertThat(status.getDbSizeQuota()).isGreaterThan(status.getDbSize());
     assertThat(status.getDbSize()).isPositive();
     assertThat(status.getErrorsList()).isEmpty();
     assertThat(status.hasDowngradeInfo()).isTrue();

@@ -54,8 +54,10 @@ tests:
   - name: the quota is nearly used by one member, and another has none
     interval: 1m
     input_series:
-      - series: etcd_mvcc_db_total_size_in_use_in_bytes{job="mooring", instance="a"}
+      - series: mooring_quota_used_bytes{job="mooring", instance="a"}
         values: 95x20
+      - series: etcd_mvcc_db_total_size_in_use_in_bytes{job="mooring", instance="a"}
+        values: 300x20
       - series: etcd_server_quota_backend_bytes{job="mooring", instance="a"}
         values: 100x20
       - series: etcd_mvcc_db_total_size_in_use_in_bytes{job="mooring", instance="b"}
