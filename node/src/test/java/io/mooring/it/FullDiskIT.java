@@ -1,5 +1,7 @@
 package io.mooring.it;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -73,8 +75,7 @@ class FullDiskIT {
                           .as(server.output())
                           .isEqualTo(Status.OK));
         }
-        takeAllSpace(Path.of("/proc/" + server.pid() + "/root" + disk.resolve("other")));
-        writeToLog(client);
+        writeToLog(client, Path.of("/proc/" + server.pid() + "/root" + disk.resolve("other")));
       }
       assertThat(server.awaitEnd()).as(server.output()).isEqualTo(2);
       List<String> lines = server.output().strip().lines().toList();
@@ -118,7 +119,7 @@ class FullDiskIT {
   }
 
   private static void takeAllSpace(Path file) throws IOException {
-    try (OutputStream out = Files.newOutputStream(file)) {
+    try (OutputStream out = Files.newOutputStream(file, CREATE, APPEND)) {
       byte[] some = new byte[4096];
       while (true) {
         out.write(some);
@@ -128,9 +129,15 @@ class FullDiskIT {
     }
   }
 
-  /** Deletes of absent keys are still accepted, and the log has no room for them in the end. */
-  private static void writeToLog(RawClient client) {
+  /**
+   * Deletes of absent keys are still accepted. The log has no room for them in the end, because
+   * another program takes the space of each segment that it gives up.
+   */
+  private static void writeToLog(RawClient client, Path other) throws IOException {
     ByteString absent = ByteString.copyFrom(new byte[VALUE_BYTES]);
-    for (int i = 0; i < MOST_VALUES && delete(client, absent, ByteString.EMPTY).ok(); i++) {}
+    int writes = 0;
+    do {
+      takeAllSpace(other);
+    } while (++writes < MOST_VALUES && delete(client, absent, ByteString.EMPTY).ok());
   }
 }
