@@ -56,4 +56,9 @@ public record View(
   public Membership membership() {
     return new Membership(members.voters(), members.learners());
   }
+
+  /** Returns whether a member was ever removed from the cluster. */
+  public boolean hasRemovedMembers() {
+    return members.hasRemoved();
+  }
 }

@@ -64,7 +64,7 @@ public final class InitialEntries {
    * @param previousIndex the last entry that the member has
    */
   static boolean needsSnapshot(long previousIndex, View view) {
-    return previousIndex == 0 && view.members().hasRemoved();
+    return previousIndex == 0 && view.hasRemovedMembers();
   }
 
   private static void append(SegmentLog log, HardState hardState, Command found) {

@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class RevisionLimit {
 
-  /** A lease is full one part in so many below the limit, since a measurement may come late. */
+  /** A lease is full 1/8 below the limit, since a measurement may come late. */
   private static final int LEASE_RESERVE_PART = 8;
 
   /** Time after which a full lease is measured again; its keys may have been deleted. */

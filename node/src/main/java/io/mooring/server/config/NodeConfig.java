@@ -263,8 +263,7 @@ public record NodeConfig(
       int leaseExpiryGuard,
       List<GuardedPrefix> guardedPrefixes) {
 
-    /** Members of all releases accept log entries of this size from each other. */
-    /** The largest {@link #maxRequestBytes} of any member. */
+    /** The largest {@link #maxRequestBytes} of any member, and so the largest log entry. */
     public static final int MAX_REQUEST_BYTES = 64 << 20;
 
     private static final long MAX_QUOTA_BYTES = 1L << 50;
