@@ -15,6 +15,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +49,7 @@ public final class RawHttp2 implements AutoCloseable {
 
   /** Connects and sends settings, which are pairs of a 16-bit name and a 32-bit value. */
   public RawHttp2(int port, byte[] settings) throws IOException {
-    this(new Socket("127.0.0.1", port), settings);
+    this(new Socket(InetAddress.getLoopbackAddress(), port), settings);
   }
 
   /** Sends settings over a connection that the test has made, such as one with TLS. */

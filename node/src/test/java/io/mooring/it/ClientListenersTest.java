@@ -18,6 +18,7 @@ import io.mooring.tls.TestAuthority;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -135,7 +136,8 @@ class ClientListenersTest {
         .newWebSocketBuilder()
         .buildAsync(URI.create("ws://127.0.0.1:" + node.clientPort() + "/v3/watch"), replies)
         .get(20, TimeUnit.SECONDS)
-        .sendText("{\"create_request\":{\"key\":\"YQ==\"}}", true);
+        .sendText("{\"create_request\":{\"key\":\"YQ==\"}}", true)
+        .get(20, TimeUnit.SECONDS);
     assertThat(replies.next()).contains("\"created\":true");
 
     beginStop();
@@ -148,7 +150,8 @@ class ClientListenersTest {
   @ParameterizedTest(name = "TLS {0}")
   @ValueSource(booleans = {false, true})
   void aConnectionWithoutARequestIsNoOpenCall(boolean secure) throws IOException {
-    try (Socket silent = new Socket("127.0.0.1", node.clientPort(secure ? 1 : 0))) {
+    try (Socket silent =
+        new Socket(InetAddress.getLoopbackAddress(), node.clientPort(secure ? 1 : 0))) {
       MemberFixture.await(
           () -> MetricsPage.of(node.clientPort()).value("mooring_client_connections") >= 2);
 
@@ -194,7 +197,7 @@ class ClientListenersTest {
     int port = node.clientPort(secure ? 1 : 0);
     Socket socket = new Socket();
     socket.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
-    socket.connect(new InetSocketAddress("127.0.0.1", port));
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     if (!secure) {
       return socket;
     }
@@ -213,7 +216,7 @@ class ClientListenersTest {
     MemberFixture.await(
         () -> {
           try {
-            new Socket("127.0.0.1", port).close();
+            new Socket(InetAddress.getLoopbackAddress(), port).close();
             return false;
           } catch (ConnectException refused) {
             return true;

@@ -63,7 +63,8 @@ class FreshMemberTest {
       }
       StatusResponse status = status(client);
       assertThat(status.getDbSizeInUse()).isEqualTo(status.getDbSize());
-      assertThat(MetricsPage.of(node.clientPort()).value(USED)).isEqualTo(status.getDbSize());
+      assertThat(MetricsPage.of(node.clientPort()).value(USED))
+          .isEqualTo((double) status.getDbSize());
     }
   }
 

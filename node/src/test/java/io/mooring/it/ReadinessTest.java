@@ -6,6 +6,7 @@ import io.mooring.gateway.RawExchange;
 import io.mooring.http.MemberFixture;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -86,7 +87,7 @@ class ReadinessTest {
 
   private static boolean accepts(int port) throws IOException {
     try {
-      new Socket("127.0.0.1", port).close();
+      new Socket(InetAddress.getLoopbackAddress(), port).close();
       return true;
     } catch (ConnectException refused) {
       return false;
