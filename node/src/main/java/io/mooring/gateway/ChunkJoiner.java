@@ -27,6 +27,7 @@ import java.util.ArrayDeque;
  * <p>This handler frames such a chunk itself, and writes it past Netty's encoder. Vert.x may queue
  * writes, so an empty write marks where the chunk begins. Confined to the connection's event loop.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports results through the promises
 final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
 
   private static final String LINE_END = "\r\n";

@@ -256,7 +256,7 @@ final class JsonEncoder {
     int count = Math.min(bytesLeft, SLICE_BYTES);
     if (measuring) {
       in.skipRawBytes(count);
-      skippedText += (count + 2) / 3 * 4;
+      skippedText += (count + 2) / 3 * 4L;
     } else {
       put(BASE64.encode(in.readRawBytes(count)));
     }

@@ -281,7 +281,7 @@ public final class ClientConnections {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
       if (event instanceof ShutdownEvent) {
-        context.close();
+        ClientConnections.close(context.channel());
       } else {
         context.fireUserEventTriggered(event);
       }

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
  * Lets the last response of an HTTP/1.1 connection arrive whole when the member stops. Vert.x then
  * closes as soon as a response has ended, and Netty would drop what the socket has not taken yet.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports results through the promises
 final class Http1Shutdown extends ConnectionTimer {
 
   private boolean stopping;
