@@ -32,7 +32,7 @@
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
-    <!-- Run time. Each library has one job; docs/architecture.md says which. -->
+    <!-- Run time. The pom of a module says what it needs a library for, unless that is plain. -->
     <vertx.version>5.2.3</vertx.version>
     <!-- The flavour on grpc-java, which only jetcd in the tests wants; it ended with this release. -->
     <vertx-grpc.version>5.0.7</vertx-grpc.version>
