@@ -48,11 +48,19 @@ final class LeaseHolder {
     for (int key = random.nextInt(3); key >= 0; key--) {
       lease.attach(PREFIX + lease.id + "/" + key);
     }
-    hold(lease, random.nextInt(8));
+    if (random.nextInt(4) == 0) {
+      world.courier.loop.timer(300 * Settings.MS, () -> deleteAllKeys(() -> revoke(lease)));
+    } else {
+      hold(lease, random.nextInt(8));
+    }
+  }
+
+  private void revoke(Granted lease) {
+    lease.revoke(() -> lease.renew(world.anyMember()));
   }
 
   /** Deletes the keys of all leases, so that a lease ends while this delete is under way (L1). */
-  private void deleteAllKeys() {
+  private void deleteAllKeys(Runnable sent) {
     DeleteRangeRequest request =
         DeleteRangeRequest.newBuilder()
             .setKey(KeySpace.bytes(PREFIX))
@@ -63,6 +71,7 @@ final class LeaseHolder {
         (life, context) -> life.kv.deleteRange(context, request),
         DeleteRangeResponse.parser(),
         answer -> {});
+    world.courier.loop.timer(world.settings.delayNs(), sent);
   }
 
   private void hold(Granted lease, int times) {
@@ -82,10 +91,7 @@ final class LeaseHolder {
             }
             hold(lease, times - 1);
           } else if (random.nextInt(3) == 0) {
-            if (random.nextBoolean()) {
-              deleteAllKeys();
-            }
-            lease.revoke(() -> lease.renew(world.anyMember()));
+            revoke(lease);
           }
         });
   }
