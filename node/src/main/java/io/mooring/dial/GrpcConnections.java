@@ -31,6 +31,12 @@ public final class GrpcConnections {
   /** HTTP/2 has 2^30 stream ids for a client, and Vert.x keeps a connection that has none left. */
   private static final int MAX_CALLS = 1 << 29;
 
+  /**
+   * The default of Vert.x, which only its pool applies. It is far above what one stream may leave
+   * unread, so that a paused watch does not hold up the responses of other calls.
+   */
+  private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
+
   private final Vertx vertx;
   private final int maxCalls;
   private final Connector connector;
@@ -96,6 +102,7 @@ public final class GrpcConnections {
               Check.present(NettyChannel.of(http), "no channel")
                   .closeFuture()
                   .addListener(closed -> forget.run());
+              http.setWindowSize(CONNECTION_WINDOW_BYTES);
               http.goAwayHandler(goAway -> forget.run());
               // No public factory takes both a connection and options.
               GrpcClient grpc = new GrpcClientImpl(vertx, options, http, false) {};

@@ -7,11 +7,16 @@ import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.base.StartException;
+import io.mooring.client.MemberConnection;
 import io.mooring.client.MemberException;
+import io.mooring.http.MemberFixture;
 import io.mooring.local.RevisionWatch.Revision;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RevisionWatchTest {
 
@@ -39,6 +44,23 @@ class RevisionWatchTest {
     assertThat(next().events()).hasSize(3);
     assertThat(next().number()).isEqualTo(7);
     assertThat(watch.next(0)).isNull();
+  }
+
+  /** An import that lags behind its source still asks it for leases and its newest revision. */
+  @Test
+  void anUnreadWatchHoldsUpNoOtherCall(@TempDir Path directory) throws Exception {
+    try (MemberFixture member = new MemberFixture(directory);
+        MemberConnection connection =
+            MemberConnection.open(
+                Map.of("endpoints", "127.0.0.1:" + member.wire.port()), Map.of())) {
+      long first = connection.newestRevision() + 1;
+      RevisionWatch unread = RevisionWatch.open(connection, first);
+      for (int i = 0; i < 100; i++) {
+        member.put("key", "v".repeat(30_000));
+        assertThat(connection.newestRevision()).isEqualTo(first + i);
+      }
+      assertThat(Objects.requireNonNull(unread.next(20_000)).number()).isEqualTo(first);
+    }
   }
 
   @Test
