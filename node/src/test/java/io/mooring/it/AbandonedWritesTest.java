@@ -14,6 +14,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.v3lockpb.LockRequest;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,7 +43,7 @@ class AbandonedWritesTest {
       ByteString key = ByteString.copyFromUtf8("abandoned");
       MemberUpdateRequest update =
           MemberUpdateRequest.newBuilder().setID(other).addPeerURLs("http://127.0.0.1:1").build();
-      try (Socket gateway = new Socket("127.0.0.1", port);
+      try (Socket gateway = new Socket(InetAddress.getLoopbackAddress(), port);
           RawClient closing = new RawClient(port)) {
         String remove = "{\"ID\":\"" + Long.toUnsignedString(other) + "\"}";
         post(gateway, "/v3/cluster/member/remove", remove);
