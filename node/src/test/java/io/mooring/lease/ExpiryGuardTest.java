@@ -32,15 +32,19 @@ class ExpiryGuardTest {
   private static final int MIN_LEASES = 10;
   private static final int RETURN_SECONDS = (int) (ExpiryHold.RETURN_NS / SECOND);
 
-  private static final LongPredicate NONE = id -> false;
-  private static final LongPredicate ONE_SERVICE = id -> id <= INSTANCES;
-  private static final LongPredicate TWO_SERVICES = id -> id <= 2 * INSTANCES;
+  private static final LongPredicate NONE = upTo(0);
+  private static final LongPredicate ONE_SERVICE = upTo(INSTANCES);
+  private static final LongPredicate TWO_SERVICES = upTo(2 * INSTANCES);
 
   @TempDir Path directory;
   private LeaseWorld world;
   private int ttlSeconds = 60;
   private boolean readersFull;
   private int lookUps;
+
+  private static LongPredicate upTo(long lastId) {
+    return id -> id <= lastId;
+  }
 
   /** Starts a leader, before any lease is renewed. */
   private void start(String rule) {
