@@ -86,6 +86,7 @@
     <test.volume>-Dvolume=short</test.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
+    <errorprone.tests>-XDerrorprone=off</errorprone.tests>
     <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.speed>
     <test.jvm.opens>--add-opens java.base/java.nio=ALL-UNNAMED --add-exports java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
   </properties>
@@ -409,7 +410,10 @@
         <test.excluded>faults</test.excluded>
         <rounds>10</rounds>
         <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=1000 -Dfuzz.seconds=10</test.volume>
-        <errorprone>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone>
+        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
+        <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
+        <!-- Tests need no type annotations: a null fails the test. -->
+        <errorprone.tests>${errorprone.common} -Xep:NullAway:OFF</errorprone.tests>
       </properties>
     </profile>
     <profile>
@@ -479,6 +483,19 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.self="override">
+                    <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>${errorprone.tests}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
