@@ -68,7 +68,9 @@ final class LongLeaseHolder {
         world.courier.loop.timer(random.nextLong(burstNs), () -> lease.renew(asked));
       }
     }
-    world.courier.loop.timer(burstNs * 3 / 4, () -> world.operator.handOver(leader));
+    if (world.settings.hasFaults()) {
+      world.courier.loop.timer(burstNs * 3 / 4, () -> world.operator.handOver(leader));
+    }
   }
 
   private boolean hasCheckpoint(Granted lease) {

@@ -155,4 +155,9 @@ record Settings(
         random.nextInt(3) > 0,
         guards[random.nextInt(guards.length)]);
   }
+
+  /** Returns whether anything goes wrong in the run. Otherwise its first leader stays. */
+  boolean hasFaults() {
+    return crashes || partitions || pauses || hangs || slowDisks || fullDisks || lossPercent > 0;
+  }
 }
