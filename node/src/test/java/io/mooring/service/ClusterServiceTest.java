@@ -156,7 +156,6 @@ class ClusterServiceTest {
         "http://user@a:1",
         "http://a:1?b",
         "http://a:1#b",
-        "http://host_name:80",
         "unix://",
         "unix:file"
       })
@@ -172,6 +171,7 @@ class ClusterServiceTest {
       strings = {
         "http://[::1]:1",
         "http://host-name.local:80",
+        "http://host_name:80",
         " http://a:1",
         "HTTP://h:1",
         "https://h:1",
