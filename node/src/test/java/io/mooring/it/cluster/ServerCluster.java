@@ -407,7 +407,8 @@ public final class ServerCluster implements AutoCloseable {
     }
   }
 
-  private String outputs() {
+  /** Returns the outputs of all members, for the message of a failure. */
+  String outputs() {
     return members.stream()
         .map(member -> member.name() + ":\n" + member.output())
         .collect(Collectors.joining("\n"));

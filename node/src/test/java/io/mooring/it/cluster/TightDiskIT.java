@@ -17,6 +17,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.RawClient;
 import io.mooring.it.SmallDisk;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,6 +48,8 @@ class TightDiskIT {
   private static final int SNAPSHOT_KEYS = 20_000;
   private static final int KEY_BYTES = 1_000;
   private static final int TXN_KEYS = 125;
+  private static final long SEGMENT_BYTES = 16 << 20;
+  private static final Duration LIMIT = Duration.ofSeconds(90);
   private static final Pattern ADVICE = Pattern.compile("delete at most (\\d+) keys at a time");
 
   @TempDir Path temp;
@@ -90,7 +94,8 @@ class TightDiskIT {
     List<Program> programs = List.of(roomy, roomy, onSmallDisk(2, "lmdb"));
     try (ServerCluster cluster = ServerCluster.start(temp, programs);
         RawClient client = new RawClient(cluster.clientPorts().get(0))) {
-      Path other = leaveFree(cluster, 2, 100);
+      awaitSettledLog(cluster, 2, client);
+      Path other = leaveFree(cluster, 2, 90);
       cluster.pause(2);
       cluster.awaitLeaderAmong(0, 1);
       until(() -> SmallDisk.putMebibyte(client, 0).isOk());
@@ -101,8 +106,8 @@ class TightDiskIT {
       compact(client, status(cluster, 0).getHeader().getRevision());
       cluster.resume(2);
 
-      until(() -> cluster.output(2).contains("it does not fit beside this member's own state"));
-      until(() -> cluster.output(2).contains("MiB more must be free"));
+      awaitOutput(cluster, "it does not fit beside this member's own state");
+      awaitOutput(cluster, "MiB more must be free");
       assertThat(SmallDisk.putMebibyte(client, 0)).isEqualTo(Status.OK);
 
       Files.delete(other);
@@ -118,10 +123,26 @@ class TightDiskIT {
     return new Program(engine, SmallDisk.around(disk, "320m", Program.mooring(engine).command()));
   }
 
+  /** Waits until a log has left its small first segment, and has allocated the third one. */
+  private void awaitSettledLog(ServerCluster cluster, int member, RawClient client) {
+    for (int i = 0; i < 3; i++) {
+      until(() -> SmallDisk.putMebibyte(client, 0).isOk());
+    }
+    File log = diskOf(cluster, member).resolve("member/log").toFile();
+    until(
+        () ->
+            log.list((in, name) -> name.endsWith(".seg")).length > 1
+                && Stream.of(log.listFiles((in, name) -> name.startsWith("prepared-")))
+                    .anyMatch(next -> next.length() == SEGMENT_BYTES));
+  }
+
+  private Path diskOf(ServerCluster cluster, int member) {
+    return Path.of("/proc/" + cluster.process(member).pid() + "/root" + temp.resolve("m" + member));
+  }
+
   /** Fills the disk of a member with the file of another program, and returns that file. */
   private Path leaveFree(ServerCluster cluster, int member, long mebibytes) throws IOException {
-    Path disk =
-        Path.of("/proc/" + cluster.process(member).pid() + "/root" + temp.resolve("m" + member));
+    Path disk = diskOf(cluster, member);
     Path file = disk.resolve("other");
     byte[] mebibyte = new byte[1 << 20];
     try (OutputStream out = Files.newOutputStream(file)) {
@@ -176,7 +197,13 @@ class TightDiskIT {
     return Objects.requireNonNull(cluster.status(member), "the member does not answer");
   }
 
+  private static void awaitOutput(ServerCluster cluster, String text) {
+    Awaitility.await()
+        .atMost(LIMIT)
+        .untilAsserted(() -> assertThat(cluster.output(2)).as(cluster::outputs).contains(text));
+  }
+
   private static void until(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(90)).pollInSameThread().until(condition);
+    Awaitility.await().atMost(LIMIT).pollInSameThread().until(condition);
   }
 }
