@@ -135,9 +135,8 @@ class HostNamesIT {
   }
 
   private static List<String> benchCall(String url, Path trusted) {
-    List<String> command = new ArrayList<>(ServerProcess.jvm());
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(BenchCall.class.getName(), url, trusted.toString()));
+    List<String> command = ServerProcess.testClassCommand(BenchCall.class);
+    command.addAll(List.of(url, trusted.toString()));
     return command;
   }
 

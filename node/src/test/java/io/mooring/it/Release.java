@@ -25,13 +25,17 @@ public enum Release {
     this.commit = commit;
   }
 
-  /** Returns the command that runs this release. Skips the test if its jar is missing. */
-  public List<String> command() {
+  /**
+   * Returns the command that runs this release. Skips the test if its jar is missing.
+   *
+   * @param temporary for its temporary files, which a release that is killed may leave
+   */
+  public List<String> command(Path temporary) {
     Path jar = Path.of(System.getProperty("releases", ""), commit + ".jar").toAbsolutePath();
     assumeTrue(Files.exists(jar), "SKIPPED no jar of " + commit + ": see .ci/releases");
     // The class archive belongs to this build's jar.
     List<String> command = new ArrayList<>(ServerProcess.jvm());
-    command.addAll(List.of("-jar", jar.toString()));
+    command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-jar", jar.toString()));
     return command;
   }
 }

@@ -120,6 +120,14 @@ public final class ServerProcess implements AutoCloseable {
     return command;
   }
 
+  /** Returns the command that runs a class of the tests. It logs to the file of this JVM. */
+  static List<String> testClassCommand(Class<?> main) {
+    List<String> command = new ArrayList<>(jvm());
+    command.add("-Dtest.log=" + Path.of("target", "test.log").toAbsolutePath());
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    return command;
+  }
+
   /** Returns the jar that the build has created. */
   static Path jar() {
     Path jar = Path.of(System.getProperty("mooring.jar", "target/mooring.jar")).toAbsolutePath();

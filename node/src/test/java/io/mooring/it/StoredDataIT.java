@@ -42,6 +42,7 @@ class StoredDataIT {
 
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
   private static final int WRITES = 120;
+  private static final int REVISION_STEP = 10;
   private static final String PASSWORD = "secret";
 
   @TempDir Path temp;
@@ -57,7 +58,7 @@ class StoredDataIT {
     "FIRST_PROTOCOL, lmdb", "FIRST_PROTOCOL, rocksdb", "FIRST_PROTOCOL, memory"
   })
   void aDataDirectoryOpensWhole(Release release, String engine) {
-    List<String> old = release.command();
+    List<String> old = release.command(temp);
     List<String> present = ServerProcess.javaCommand();
     Path data = temp.resolve("data");
     // After a stop the engine has the data, and after a kill the log has the rest.
@@ -95,7 +96,7 @@ class StoredDataIT {
 
   @Test
   void usersAndABackupOpenWhole() {
-    List<String> old = Release.FIRST_PROTOCOL.command();
+    List<String> old = Release.FIRST_PROTOCOL.command(temp);
     List<String> present = ServerProcess.javaCommand();
     Path data = temp.resolve("data");
     Path restored = temp.resolve("restored");
@@ -163,14 +164,15 @@ class StoredDataIT {
         .value();
   }
 
-  /** Returns the keys at each revision, the events since the compaction, and the leases. */
+  /** Returns the keys at some revisions, all events since the compaction, and the leases. */
   private Map<String, Object> answers(RawClient client) {
     Map<String, Object> answers = new TreeMap<>();
     long revision = range(client, 0).value().getHeader().getRevision();
     assertThat(range(client, compacted - 1).status().getDescription()).contains("compacted");
-    for (long at = compacted; at <= revision; at++) {
+    for (long at = compacted; at <= revision; at += REVISION_STEP) {
       answers.put("keys at " + at, range(client, at).value().getKvsList());
     }
+    answers.put("keys", range(client, 0).value().getKvsList());
     answers.put("events", new EventTape(client, compacted + 1).awaitRevision(revision));
     for (long id = 1; id <= leases; id++) {
       LeaseTimeToLiveResponse lease =

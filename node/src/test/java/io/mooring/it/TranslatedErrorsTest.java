@@ -16,7 +16,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -33,8 +32,7 @@ class TranslatedErrorsTest {
         Files.exists(Path.of("/usr/share/locale/de/LC_MESSAGES/libc.mo")),
         "the German texts of the C library are not installed");
     assumeTrue(Files.exists(FULL_DEVICE) && Epoll.isAvailable(), "needs Linux");
-    List<String> command = new ArrayList<>(ServerProcess.jvm());
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Child.class.getName()));
+    List<String> command = ServerProcess.testClassCommand(Child.class);
     try (ServerProcess child =
         ServerProcess.run(command, Map.of("LANGUAGE", "de", "LC_ALL", "C.UTF-8"), 0)) {
       assertThat(child.awaitEnd()).as(child.output()).isZero();

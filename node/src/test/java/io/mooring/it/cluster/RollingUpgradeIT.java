@@ -101,7 +101,7 @@ class RollingUpgradeIT {
   }
 
   private Program previous(String engine, String... flags) {
-    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command());
+    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command(temp));
     command.add("--storage-engine=" + engine);
     command.addAll(List.of(flags));
     return new Program("previous-" + engine, command);
