@@ -1,5 +1,7 @@
 package io.mooring.apply;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
@@ -8,8 +10,6 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;

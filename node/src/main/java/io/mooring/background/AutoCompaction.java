@@ -1,9 +1,9 @@
 package io.mooring.background;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package io.mooring.background;
 
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.EtcdException;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.hash.StateHash;

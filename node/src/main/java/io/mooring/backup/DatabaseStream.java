@@ -1,9 +1,9 @@
 package io.mooring.backup;
 
+import io.mooring.backup.bolt.BoltSize;
+import io.mooring.backup.bolt.BoltSizer;
+import io.mooring.backup.bolt.BoltWriter;
 import io.mooring.base.Check;
-import io.mooring.bolt.BoltSize;
-import io.mooring.bolt.BoltSizer;
-import io.mooring.bolt.BoltWriter;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

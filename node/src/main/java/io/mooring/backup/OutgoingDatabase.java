@@ -1,13 +1,13 @@
 package io.mooring.backup;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.base.Limits;
 import io.mooring.base.WireBuffer;
-import io.mooring.error.Code;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.TransportError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.ReplyBuffer;

@@ -1,9 +1,9 @@
 package io.mooring.backup;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.View;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -54,8 +54,8 @@ final class PinnedHistory implements AutoCloseable {
    * Reads one slice.
    *
    * @param fromRevision the oldest revision that the slice reads
-   * @throws io.mooring.error.EtcdException with {@link EtcdError#COMPACTED} when that revision is
-   *     gone: the pin has broken, or the member has received the whole state from its leader
+   * @throws io.mooring.api.error.EtcdException with {@link EtcdError#COMPACTED} when that revision
+   *     is gone: the pin has broken, or the member has received the whole state from its leader
    */
   <T> T read(long fromRevision, Function<Snapshot, T> slice) {
     try (Snapshot snapshot = view.engine().snapshot()) {

@@ -1,9 +1,9 @@
 package io.mooring.backup;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
 import io.mooring.base.Check;
 import io.mooring.base.OwnerOnly;
-import io.mooring.error.Code;
-import io.mooring.error.TransportError;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -74,7 +74,8 @@ final class RevisionSorter implements AutoCloseable {
    * Adds a record. Revisions must differ.
    *
    * @param body is copied; its position does not change
-   * @throws io.mooring.error.EtcdException if the disk has too little space for the temporary file
+   * @throws io.mooring.api.error.EtcdException if the disk has too little space for the temporary
+   *     file
    */
   void add(long main, int sub, ByteBuffer body) {
     Check.that(!sorted, "a record after the sort");

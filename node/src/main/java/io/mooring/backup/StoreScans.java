@@ -1,9 +1,9 @@
 package io.mooring.backup;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.Limits;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;

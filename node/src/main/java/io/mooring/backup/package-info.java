@@ -6,6 +6,9 @@
  * the engines list what is left from before a compaction by key; {@link
  * io.mooring.backup.RevisionSorter} brings it into order. All reading happens on reader threads, in
  * short slices.
+ *
+ * <p>It also loads such a backup, of etcd or Mooring, into a new engine of any kind. The package
+ * {@code backup.bolt} knows the format of the file, this one what etcd keeps in it.
  */
 @NullMarked
 package io.mooring.backup;

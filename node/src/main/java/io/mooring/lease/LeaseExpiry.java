@@ -1,10 +1,10 @@
 package io.mooring.lease;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;

@@ -1,7 +1,7 @@
 package io.mooring.lease;
 
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.lease.LeaseTable;

@@ -1,5 +1,7 @@
 package io.mooring.machine;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.LeaseCheckpoint;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.internalpb.CheckpointLeases;
@@ -7,8 +9,6 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;

@@ -1,6 +1,8 @@
 package io.mooring.machine;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -23,8 +25,6 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;

@@ -1,5 +1,7 @@
 package io.mooring.machine;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmResponse;
@@ -18,8 +20,6 @@ import io.mooring.api.internalpb.UpdateMember;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.hash.StateHash;

@@ -2,8 +2,8 @@ package io.mooring.machine;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.WireError;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.error.WireError;
 import io.mooring.machine.mvcc.DeferredReads;
 import org.jspecify.annotations.Nullable;
 

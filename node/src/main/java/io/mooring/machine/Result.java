@@ -2,7 +2,7 @@ package io.mooring.machine;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.MessageLite;
-import io.mooring.error.WireError;
+import io.mooring.api.error.WireError;
 import org.jspecify.annotations.Nullable;
 
 /**

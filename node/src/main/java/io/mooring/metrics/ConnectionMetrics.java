@@ -1,7 +1,7 @@
 package io.mooring.metrics;
 
-import io.mooring.grpc.RequestBudget;
-import io.mooring.http.ClientConnections;
+import io.mooring.net.grpc.RequestBudget;
+import io.mooring.net.http.ClientConnections;
 
 /** Client connections, and the large requests that they are sending. */
 public final class ConnectionMetrics {

@@ -1,10 +1,10 @@
 package io.mooring.metrics;
 
 import io.mooring.base.Check;
-import io.mooring.grpc.EtcdApi;
-import io.mooring.grpc.GrpcMethod;
-import io.mooring.grpc.GrpcStats;
-import io.mooring.grpc.MethodStats;
+import io.mooring.net.grpc.EtcdApi;
+import io.mooring.net.grpc.GrpcMethod;
+import io.mooring.net.grpc.GrpcStats;
+import io.mooring.net.grpc.MethodStats;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.http.TlsOnPlaintextDetector;
+import io.mooring.net.http.TlsOnPlaintextDetector;
 import io.mooring.service.MemberInfo;
 import java.time.Instant;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.mooring.peer;
 
 import io.mooring.base.MemberUrl;
-import io.mooring.dial.ConnectFailure;
 import io.mooring.eventloop.Loop;
+import io.mooring.net.dial.ConnectFailure;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;

@@ -1,6 +1,6 @@
 package io.mooring.peer;
 
-import io.mooring.dial.ConnectFailure;
+import io.mooring.net.dial.ConnectFailure;
 import io.mooring.peer.PeerDialer.Target;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.mooring.raft.core.Message;

@@ -2,10 +2,10 @@ package io.mooring.peer;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
-import io.mooring.dial.ConnectFailure;
-import io.mooring.dial.HostResolver;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.tls.Tls;
+import io.mooring.net.dial.ConnectFailure;
+import io.mooring.net.dial.HostResolver;
+import io.mooring.net.tls.Tls;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.grpc.client.GrpcClientResponse;

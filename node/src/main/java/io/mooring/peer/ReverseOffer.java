@@ -2,7 +2,7 @@ package io.mooring.peer;
 
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.base.MemberUrl;
-import io.mooring.dial.ConnectFailure;
+import io.mooring.net.dial.ConnectFailure;
 import io.mooring.peer.PeerDialer.Target;
 import java.net.URI;
 import java.util.List;

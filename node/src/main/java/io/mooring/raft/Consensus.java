@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * Writes and reads through consensus, for services and background tasks. Any loop may call; futures
- * resume on the loop that is passed. They fail with {@link io.mooring.error.EtcdException}; a write
- * that timed out may still be committed.
+ * resume on the loop that is passed. They fail with {@link io.mooring.api.error.EtcdException}; a
+ * write that timed out may still be committed.
  */
 public interface Consensus {
 

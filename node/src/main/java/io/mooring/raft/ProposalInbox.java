@@ -1,7 +1,7 @@
 package io.mooring.raft;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;

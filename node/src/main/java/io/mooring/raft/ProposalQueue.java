@@ -1,8 +1,8 @@
 package io.mooring.raft;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.MembershipChange;

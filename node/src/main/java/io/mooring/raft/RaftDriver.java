@@ -1,9 +1,9 @@
 package io.mooring.raft;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;

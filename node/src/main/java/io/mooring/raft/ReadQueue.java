@@ -1,6 +1,6 @@
 package io.mooring.raft;
 
-import io.mooring.error.EtcdError;
+import io.mooring.api.error.EtcdError;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.View;

@@ -1,6 +1,6 @@
 package io.mooring.raft;
 
-import io.mooring.error.EtcdError;
+import io.mooring.api.error.EtcdError;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Raft;
 import io.mooring.raft.core.Role;

@@ -1,9 +1,9 @@
 package io.mooring.read;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.TableCursor;
-import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseKeys;

@@ -1,9 +1,9 @@
 package io.mooring.read;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.tree.TreeCursor;
-import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Authorizer;

@@ -1,5 +1,8 @@
 package io.mooring.read;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
@@ -8,9 +11,6 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;

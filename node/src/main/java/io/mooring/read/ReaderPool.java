@@ -1,6 +1,6 @@
 package io.mooring.read;
 
-import io.mooring.error.WireError;
+import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

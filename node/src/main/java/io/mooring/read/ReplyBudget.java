@@ -1,11 +1,11 @@
 package io.mooring.read;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.Limits;
-import io.mooring.error.Code;
-import io.mooring.error.TransportError;
-import io.mooring.error.WireError;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**

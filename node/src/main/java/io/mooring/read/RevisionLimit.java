@@ -1,6 +1,10 @@
 package io.mooring.read;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
@@ -9,10 +13,6 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.base.Limits;
-import io.mooring.error.Code;
-import io.mooring.error.EtcdError;
-import io.mooring.error.TransportError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseRows;

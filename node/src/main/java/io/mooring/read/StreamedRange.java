@@ -1,12 +1,12 @@
 package io.mooring.read;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.RangeStreamResponse;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.machine.mvcc.RangeQuery;
@@ -100,8 +100,8 @@ public final class StreamedRange implements AutoCloseable {
   /**
    * Reads the next chunk; on a reader thread.
    *
-   * @throws io.mooring.error.EtcdException when the revision was compacted, or the reply budget is
-   *     used up
+   * @throws io.mooring.api.error.EtcdException when the revision was compacted, or the reply budget
+   *     is used up
    */
   Chunk next(long nowNs) {
     Check.that(!done, "a chunk after the last");

@@ -1,10 +1,4 @@
-/**
- * The server: start and stop of a member, its data directory, its threads and its listeners. {@link
- * io.mooring.server.Assembly} shows the parts of a member in the order of their start.
- *
- * <p>This package is the only one that knows all others. It connects them on the thread that starts
- * and stops the member, which may block. Requests of clients never pass through it.
- */
+/** The entry point of {@code mooring.jar}. Start scripts name it, so it stays in this package. */
 @NullMarked
 package io.mooring.server;
 

@@ -1,8 +1,8 @@
 package io.mooring.service;
 
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
-import io.mooring.login.Tokens;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
+import io.mooring.auth.Tokens;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;

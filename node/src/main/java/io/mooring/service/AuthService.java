@@ -1,20 +1,20 @@
 package io.mooring.service;
 
 import io.mooring.api.authpb.User;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AuthUserAddRequest;
 import io.mooring.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.etcdserverpb.AuthenticateResponse;
 import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
+import io.mooring.auth.PasswordHasher;
+import io.mooring.auth.Tokens;
 import io.mooring.base.Limits;
-import io.mooring.error.Code;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.TransportError;
-import io.mooring.error.WireError;
-import io.mooring.login.PasswordHasher;
-import io.mooring.login.Tokens;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.raft.Consensus;

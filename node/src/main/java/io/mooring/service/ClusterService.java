@@ -1,5 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberAddRequest;
 import io.mooring.api.etcdserverpb.MemberListRequest;
 import io.mooring.api.etcdserverpb.MemberListResponse;
@@ -14,8 +16,6 @@ import io.mooring.api.internalpb.RemoveMember;
 import io.mooring.api.internalpb.UpdateMember;
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.cluster.MemberIds;

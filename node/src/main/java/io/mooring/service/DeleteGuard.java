@@ -1,15 +1,15 @@
 package io.mooring.service;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
-import io.mooring.error.Code;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.TransportError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;

@@ -1,6 +1,7 @@
 package io.mooring.service;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -18,7 +19,6 @@ import io.mooring.api.v3electionpb.ProclaimRequest;
 import io.mooring.api.v3electionpb.ProclaimResponse;
 import io.mooring.api.v3electionpb.ResignRequest;
 import io.mooring.api.v3electionpb.ResignResponse;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;

@@ -1,12 +1,12 @@
 package io.mooring.service;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.health.HealthCheckRequest;
 import io.mooring.api.health.HealthCheckResponse;
 import io.mooring.api.health.HealthCheckResponse.ServingStatus;
 import io.mooring.api.health.HealthListRequest;
 import io.mooring.api.health.HealthListResponse;
-import io.mooring.error.Code;
-import io.mooring.error.TransportError;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
 

@@ -1,6 +1,9 @@
 package io.mooring.service;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
@@ -13,9 +16,6 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.base.Check;
-import io.mooring.error.Code;
-import io.mooring.error.EtcdError;
-import io.mooring.error.TransportError;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;

@@ -1,12 +1,12 @@
 package io.mooring.service;
 
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.WireError;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.mvcc.RangeQuery;

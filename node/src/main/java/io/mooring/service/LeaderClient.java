@@ -9,9 +9,9 @@ import io.vertx.core.Future;
 /**
  * Sends requests to a leader on another member, each of them once.
  *
- * <p>A future that fails with an {@link io.mooring.error.EtcdException} carries the answer of that
- * member; {@code NOT_LEADER} means that it does not lead. Any other failure means that no answer
- * arrived.
+ * <p>A future that fails with an {@link io.mooring.api.error.EtcdException} carries the answer of
+ * that member; {@code NOT_LEADER} means that it does not lead. Any other failure means that no
+ * answer arrived.
  */
 public interface LeaderClient {
 

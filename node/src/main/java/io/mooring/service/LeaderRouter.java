@@ -1,9 +1,9 @@
 package io.mooring.service;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
 import io.mooring.base.TimeoutPolicy;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
 import io.vertx.core.AsyncResult;

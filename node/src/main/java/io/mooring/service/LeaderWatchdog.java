@@ -1,6 +1,6 @@
 package io.mooring.service;
 
-import io.mooring.error.EtcdError;
+import io.mooring.api.error.EtcdError;
 import io.mooring.raft.Consensus;
 
 /**

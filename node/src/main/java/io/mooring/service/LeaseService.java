@@ -1,6 +1,9 @@
 package io.mooring.service;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
@@ -11,9 +14,6 @@ import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.WireError;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;

@@ -1,11 +1,11 @@
 package io.mooring.service;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.api.v3lockpb.UnlockResponse;
-import io.mooring.error.EtcdError;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
 

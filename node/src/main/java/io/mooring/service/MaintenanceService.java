@@ -1,5 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmType;
@@ -21,8 +23,6 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.backup.KvHash;
 import io.mooring.backup.OutgoingDatabase;
 import io.mooring.backup.StoreScans;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.cluster.AlarmTable;

@@ -1,10 +1,10 @@
 package io.mooring.service;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.ClientWrite;
@@ -181,8 +181,8 @@ public final class Proposer {
   /**
    * Encodes the response of an applied command.
    *
-   * @throws io.mooring.error.EtcdException with {@link ReplyBudget#WRITTEN} when the response does
-   *     not fit the reply budget; the command stays applied
+   * @throws io.mooring.api.error.EtcdException with {@link ReplyBudget#WRITTEN} when the response
+   *     does not fit the reply budget; the command stays applied
    */
   public ReplyBuffer reply(Outcome outcome) {
     MessageLite response = Check.present(outcome.response(), "outcome with neither form");

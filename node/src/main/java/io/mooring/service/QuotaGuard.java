@@ -1,5 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
@@ -7,8 +9,6 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.Consensus;

@@ -1,7 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;

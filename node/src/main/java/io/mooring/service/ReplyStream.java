@@ -1,6 +1,6 @@
 package io.mooring.service;
 
-import io.mooring.error.WireError;
+import io.mooring.api.error.WireError;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
 
@@ -66,8 +66,8 @@ public interface ReplyStream {
   void fail(WireError error);
 
   /**
-   * Ends the stream with the cause of a failed future. An {@link io.mooring.error.EtcdException}
-   * becomes its error; anything else is a defect and is logged.
+   * Ends the stream with the cause of a failed future. An {@link
+   * io.mooring.api.error.EtcdException} becomes its error; anything else is a defect and is logged.
    */
   void fail(Throwable cause);
 

@@ -1,9 +1,9 @@
 package io.mooring.service;
 
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
 import io.mooring.base.DurationsByResult;
-import io.mooring.error.EtcdException;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

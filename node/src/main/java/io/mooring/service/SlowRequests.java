@@ -2,10 +2,10 @@ package io.mooring.service;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.error.WireError;
 import io.mooring.machine.Outcome;
 import io.mooring.raft.WriteTimes;
 import io.mooring.read.ReplyBuffer;

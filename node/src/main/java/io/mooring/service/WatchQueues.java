@@ -1,10 +1,10 @@
 package io.mooring.service;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.base.Limits;
 import io.mooring.base.WireBuffer;
-import io.mooring.error.Code;
-import io.mooring.error.TransportError;
-import io.mooring.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.watch.JoinedResponse;

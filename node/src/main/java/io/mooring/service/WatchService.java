@@ -1,12 +1,12 @@
 package io.mooring.service;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Limits;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
-import io.mooring.error.WireError;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;

@@ -1,6 +1,6 @@
 /**
- * Simulated event loops, clocks and disks, and what the clients of simulations and of tests with
- * real clusters have in common. {@code sim.cluster} builds whole clusters of them.
+ * What the clients of simulations and of tests with real clusters have in common. {@code
+ * sim.cluster} builds whole simulated clusters. Internal.
  */
 @NullMarked
 package io.mooring.sim;

@@ -6,6 +6,8 @@ import static io.mooring.machine.Commands.grant;
 import static io.mooring.machine.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.AddMember;
 import io.mooring.api.internalpb.CheckState;
@@ -15,8 +17,6 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;

@@ -14,7 +14,7 @@ import io.mooring.machine.View;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Committed;
 import io.mooring.raft.core.Entry;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.nio.file.Path;

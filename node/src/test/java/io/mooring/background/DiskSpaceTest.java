@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.background.DiskSpace.Disk;
 import io.mooring.read.DiskBudget;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

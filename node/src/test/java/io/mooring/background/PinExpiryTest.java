@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.eventloop.Loop;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import org.junit.jupiter.api.Test;
 
 class PinExpiryTest {

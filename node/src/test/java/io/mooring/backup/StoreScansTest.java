@@ -2,8 +2,8 @@ package io.mooring.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.http.DirectConsensus;
-import io.mooring.sim.SimScheduler;
+import io.mooring.net.http.DirectConsensus;
+import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -2,7 +2,7 @@ package io.mooring.eventloop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package io.mooring.fuzz;
 
-import static io.mooring.http.Http2Bytes.frame;
+import static io.mooring.net.http.Http2Bytes.frame;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -9,11 +9,11 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.testing.Covers;
-import io.mooring.gateway.RandomMessages;
-import io.mooring.gateway.RandomMessages.JsonRequest;
-import io.mooring.grpc.EtcdApi;
-import io.mooring.grpc.GrpcMethod;
-import io.mooring.http.Http2Bytes;
+import io.mooring.net.gateway.RandomMessages;
+import io.mooring.net.gateway.RandomMessages.JsonRequest;
+import io.mooring.net.grpc.EtcdApi;
+import io.mooring.net.grpc.GrpcMethod;
+import io.mooring.net.http.Http2Bytes;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.mooring.api.testing.Covers;
-import io.mooring.it.RawClient;
-import io.mooring.login.KeyFiles;
-import io.mooring.tls.CertificateAuthority;
-import io.mooring.tls.CertificateAuthority.Use;
-import io.mooring.tls.CertifiedKey;
+import io.mooring.auth.KeyFiles;
+import io.mooring.net.tls.CertificateAuthority;
+import io.mooring.net.tls.CertificateAuthority.Use;
+import io.mooring.net.tls.CertifiedKey;
+import io.mooring.testing.RawClient;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;

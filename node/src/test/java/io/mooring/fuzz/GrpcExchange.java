@@ -1,6 +1,6 @@
 package io.mooring.fuzz;
 
-import io.mooring.http.Http2Bytes;
+import io.mooring.net.http.Http2Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.mooring.fuzz;
 
-import static io.mooring.http.Http2Bytes.frame;
+import static io.mooring.net.http.Http2Bytes.frame;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
@@ -17,7 +17,7 @@ import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.testing.Covers;
-import io.mooring.http.Http2Bytes;
+import io.mooring.net.http.Http2Bytes;
 import io.mooring.peer.UpgradedSocket;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;

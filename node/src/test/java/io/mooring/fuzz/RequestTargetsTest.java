@@ -1,11 +1,11 @@
 package io.mooring.fuzz;
 
-import static io.mooring.http.Http2Bytes.frame;
+import static io.mooring.net.http.Http2Bytes.frame;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.http.Http2Bytes;
-import io.mooring.it.Tools;
+import io.mooring.net.http.Http2Bytes;
+import io.mooring.testing.Tools;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;

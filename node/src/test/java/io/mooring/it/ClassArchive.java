@@ -1,6 +1,6 @@
 package io.mooring.it;
 
-import io.mooring.server.TemporaryDirectory;
+import io.mooring.base.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.mooring.it;
 
+import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Starts Mooring from its jar and does not wait. */
-  static ServerProcess launch(Path dataDir, int clientPort, String... flags) {
+  public static ServerProcess launch(Path dataDir, int clientPort, String... flags) {
     int peerPort = Tools.freePort();
     List<String> command = new ArrayList<>(javaCommand());
     command.addAll(
@@ -121,7 +122,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Returns the command that runs a class of the tests. It logs to the file of this JVM. */
-  static List<String> testClassCommand(Class<?> main) {
+  public static List<String> testClassCommand(Class<?> main) {
     List<String> command = new ArrayList<>(jvm());
     command.add("-Dtest.log=" + Path.of("target", "test.log").toAbsolutePath());
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
@@ -209,7 +210,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Starts Mooring with exactly these arguments and does not wait. */
-  static ServerProcess bare(Map<String, String> environment, List<String> arguments) {
+  public static ServerProcess bare(Map<String, String> environment, List<String> arguments) {
     List<String> command = new ArrayList<>(javaCommand());
     command.addAll(arguments);
     return run(command, environment, 0);

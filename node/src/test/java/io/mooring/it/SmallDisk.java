@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.testing.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -7,6 +7,7 @@ import io.mooring.api.etcdserverpb.WatchProgressRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.Event;
+import io.mooring.testing.RawClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,27 +17,27 @@ import java.util.TreeMap;
  * Records the messages of one watch stream, separately for each watch. The result does not depend
  * on how the server groups events into responses.
  */
-final class WatchTape implements StreamObserver<WatchResponse> {
+public final class WatchTape implements StreamObserver<WatchResponse> {
 
   private final Map<Long, List<String>> lines = new TreeMap<>();
   private final StreamObserver<WatchRequest> requests;
   private long progressRevision;
   private String end = "";
 
-  WatchTape(RawClient client) {
+  public WatchTape(RawClient client) {
     requests = client.watch(this);
   }
 
-  void create(WatchCreateRequest request) {
+  public void create(WatchCreateRequest request) {
     send(WatchRequest.newBuilder().setCreateRequest(request).build());
   }
 
   /** Sends any request. */
-  void send(WatchRequest request) {
+  public void send(WatchRequest request) {
     requests.onNext(request);
   }
 
-  void cancel(long watchId) {
+  public void cancel(long watchId) {
     send(
         WatchRequest.newBuilder()
             .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watchId))
@@ -83,7 +84,7 @@ final class WatchTape implements StreamObserver<WatchResponse> {
   }
 
   /** Returns the lines of each watch so far. If the stream has ended, id -2 contains the reason. */
-  synchronized Map<Long, List<String>> lines() {
+  public synchronized Map<Long, List<String>> lines() {
     Map<Long, List<String>> copy = new TreeMap<>();
     lines.forEach((id, tape) -> copy.put(id, List.copyOf(tape)));
     if (!end.isEmpty()) {
@@ -93,12 +94,12 @@ final class WatchTape implements StreamObserver<WatchResponse> {
   }
 
   /** Returns whether the stream has received any message for a watch. */
-  synchronized boolean knows(long watchId) {
+  public synchronized boolean knows(long watchId) {
     return lines.containsKey(watchId);
   }
 
   /** Returns whether a watch has been canceled. */
-  synchronized boolean canceled(long watchId) {
+  public synchronized boolean canceled(long watchId) {
     return lines.getOrDefault(watchId, List.of()).stream()
         .anyMatch(line -> line.startsWith("canceled"));
   }
@@ -107,7 +108,7 @@ final class WatchTape implements StreamObserver<WatchResponse> {
     return lines.values().stream().mapToInt(List::size).sum();
   }
 
-  void close() {
+  public void close() {
     requests.onCompleted();
   }
 }

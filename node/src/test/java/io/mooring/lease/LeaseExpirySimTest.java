@@ -13,7 +13,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
 import io.mooring.machine.Outcome;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.mooring.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.http.DirectConsensus;
 import io.mooring.machine.Commands;
+import io.mooring.net.http.DirectConsensus;
 import io.mooring.raft.Consensus;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;

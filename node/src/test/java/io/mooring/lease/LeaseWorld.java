@@ -2,13 +2,13 @@ package io.mooring.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.apply.LeaseDelta;
-import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.Commands;
@@ -20,8 +20,8 @@ import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
-import io.mooring.sim.ConfigBuilder;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.ConfigBuilder;
+import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.io.IOException;

@@ -4,11 +4,11 @@ import static io.mooring.lease.LeaseWorld.MS;
 import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.Commands;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import io.mooring.raft.core.Append;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
-import io.mooring.sim.SimCrash;
+import io.mooring.simulated.SimCrash;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

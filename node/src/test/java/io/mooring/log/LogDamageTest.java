@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.raft.core.Append;
-import io.mooring.sim.SimFileStore;
+import io.mooring.simulated.SimFileStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -10,7 +10,7 @@ import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
 import io.mooring.raft.core.Persisted;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
 import com.google.protobuf.TextFormat;
 import io.mooring.api.authpb.Permission;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.AuthRoleGetResponse;
 import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.auth.AuthTable;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;

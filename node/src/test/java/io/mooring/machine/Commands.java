@@ -8,7 +8,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
-import io.mooring.sim.KeySpace;
+import io.mooring.simulated.KeySpace;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 

@@ -3,6 +3,8 @@ package io.mooring.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.TxnRequest;
@@ -13,8 +15,6 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyValueCodec;

@@ -1,6 +1,7 @@
 package io.mooring.machine;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmResponse;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
@@ -19,7 +20,6 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
-import io.mooring.error.WireError;
 import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;

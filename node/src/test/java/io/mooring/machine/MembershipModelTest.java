@@ -2,13 +2,13 @@ package io.mooring.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.AddMember;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.cluster.MemberTable;
 import java.nio.file.Path;
 import java.util.ArrayList;

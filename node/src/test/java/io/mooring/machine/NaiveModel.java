@@ -1,6 +1,8 @@
 package io.mooring.machine;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.Compare.CompareTarget;
@@ -23,8 +25,6 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.base.CapturedLog;
+import io.mooring.net.tls.Tls;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Message;
-import io.mooring.tls.Tls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

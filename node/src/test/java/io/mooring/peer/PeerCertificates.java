@@ -1,11 +1,11 @@
 package io.mooring.peer;
 
-import io.mooring.tls.CertificateAuthority;
-import io.mooring.tls.CertificateAuthority.Use;
-import io.mooring.tls.CertifiedKey;
-import io.mooring.tls.PemFile;
-import io.mooring.tls.Tls;
-import io.mooring.tls.TlsConfig;
+import io.mooring.net.tls.CertificateAuthority;
+import io.mooring.net.tls.CertificateAuthority.Use;
+import io.mooring.net.tls.CertifiedKey;
+import io.mooring.net.tls.PemFile;
+import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

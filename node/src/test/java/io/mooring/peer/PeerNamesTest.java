@@ -7,7 +7,7 @@ import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.mooring.peer;
 
-import static io.mooring.http.Http2Bytes.frame;
+import static io.mooring.net.http.Http2Bytes.frame;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,7 +8,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
-import io.mooring.http.Http2Bytes;
+import io.mooring.net.http.Http2Bytes;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.peer.PeerMeter.SnapshotMeter;
 import io.mooring.raft.core.Configuration;

@@ -8,7 +8,7 @@ import io.mooring.base.CheckFailedException;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Entry;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Entry;
-import io.mooring.sim.SimCrash;
+import io.mooring.simulated.SimCrash;
 import io.vertx.core.Future;
 import java.util.HashSet;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.mooring.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
@@ -18,7 +18,7 @@ import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

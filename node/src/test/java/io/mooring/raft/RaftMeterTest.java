@@ -2,8 +2,8 @@ package io.mooring.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.View;
@@ -16,7 +16,7 @@ import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftStart;
 import io.mooring.raft.core.ReadState;
 import io.mooring.raft.core.Role;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.mooring.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.error.EtcdError;
+import io.mooring.api.error.EtcdError;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.log.LogConfig;
@@ -13,8 +13,8 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Message;
-import io.mooring.sim.ConfigBuilder;
-import io.mooring.sim.SimFileStore;
+import io.mooring.simulated.ConfigBuilder;
+import io.mooring.simulated.SimFileStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.junit5.VertxExtension;

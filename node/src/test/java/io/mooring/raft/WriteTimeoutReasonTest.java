@@ -2,7 +2,7 @@ package io.mooring.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.error.EtcdError;
+import io.mooring.api.error.EtcdError;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;

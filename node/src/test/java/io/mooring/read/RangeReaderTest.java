@@ -17,7 +17,7 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;

@@ -2,6 +2,8 @@ package io.mooring.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
@@ -15,8 +17,6 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.Code;
-import io.mooring.error.EtcdException;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Effects;
@@ -28,7 +28,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.DiskBudget;
 import io.mooring.read.SpaceQuota;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.mooring.service;
 
-import static io.mooring.http.MemberFixture.await;
+import static io.mooring.net.http.MemberFixture.await;
 import static io.mooring.service.LockClient.get;
 import static io.mooring.service.LockClient.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,8 +25,8 @@ import io.mooring.api.v3electionpb.ProclaimRequest;
 import io.mooring.api.v3electionpb.ProclaimResponse;
 import io.mooring.api.v3electionpb.ResignRequest;
 import io.mooring.api.v3electionpb.ResignResponse;
-import io.mooring.http.MemberFixture;
-import io.mooring.http.WireFixture;
+import io.mooring.net.http.MemberFixture;
+import io.mooring.net.http.WireFixture;
 import io.mooring.watch.WatchHub;
 import java.nio.file.Path;
 import java.util.List;

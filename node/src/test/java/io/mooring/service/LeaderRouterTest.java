@@ -2,11 +2,11 @@ package io.mooring.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.error.EtcdError;
-import io.mooring.error.EtcdException;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.eventloop.Loop;
-import io.mooring.http.FakePeers;
-import io.mooring.sim.SimScheduler;
+import io.mooring.net.http.FakePeers;
+import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import org.junit.jupiter.api.Test;
 

@@ -2,9 +2,9 @@ package io.mooring.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.error.EtcdError;
+import io.mooring.api.error.EtcdError;
 import io.mooring.eventloop.Loop;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

@@ -24,7 +24,7 @@ import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.api.v3lockpb.UnlockResponse;
-import io.mooring.http.WireFixture;
+import io.mooring.net.http.WireFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

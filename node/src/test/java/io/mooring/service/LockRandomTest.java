@@ -11,7 +11,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.base.Check;
-import io.mooring.http.MemberFixture;
+import io.mooring.net.http.MemberFixture;
 import io.mooring.watch.WatchHub;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.mooring.service;
 
-import static io.mooring.http.MemberFixture.await;
+import static io.mooring.net.http.MemberFixture.await;
 import static io.mooring.service.LockClient.get;
 import static io.mooring.service.LockClient.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.mooring.api.authpb.Permission;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.AuthEnableRequest;
 import io.mooring.api.etcdserverpb.AuthEnableResponse;
 import io.mooring.api.etcdserverpb.AuthRoleAddRequest;
@@ -29,9 +30,8 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.v3lockpb.LockResponse;
-import io.mooring.error.EtcdError;
-import io.mooring.http.MemberFixture;
 import io.mooring.machine.lease.Lease;
+import io.mooring.net.http.MemberFixture;
 import io.mooring.watch.WatchHub;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package io.mooring.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.EtcdError;
-import io.mooring.http.FakePeers;
 import io.mooring.machine.cluster.MemberTable;
+import io.mooring.net.http.FakePeers;
 import org.junit.jupiter.api.Test;
 
 /** Checks all clusters of up to five voters, with every set of started and connected members. */

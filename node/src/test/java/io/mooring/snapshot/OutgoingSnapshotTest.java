@@ -7,7 +7,7 @@ import io.mooring.apply.ApplyFixture;
 import io.mooring.base.Check;
 import io.mooring.machine.Commands;
 import io.mooring.peer.SnapshotSource.Opened;
-import io.mooring.sim.SimScheduler.SimLoop;
+import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

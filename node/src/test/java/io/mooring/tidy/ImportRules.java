@@ -37,29 +37,28 @@ final class ImportRules {
     M + "apply..",
     M + "background..",
     M + "backup..",
-    M + "bolt..",
-    M + "client..",
-    M + "dial..",
-    M + "error..",
+    M + "backup.bolt..",
+    M + "net.client..",
+    M + "net.dial..",
+    M + "api.error..",
     M + "eventloop..",
-    M + "gateway..",
-    M + "grpc..",
-    M + "http..",
-    M + "http2..",
+    M + "net.gateway..",
+    M + "net.grpc..",
+    M + "net.http..",
+    M + "net.http2..",
     M + "lease..",
-    M + "local..",
+    M + "cli..",
     M + "log..",
-    M + "login..",
+    M + "auth..",
     M + "machine..",
     M + "metrics..",
     M + "peer..",
     M + "raft..",
     M + "read..",
-    M + "restore..",
-    M + "server..",
+    M + "member..",
     M + "service..",
     M + "snapshot..",
-    M + "tls..",
+    M + "net.tls..",
     M + "watch.."
   };
 
@@ -68,34 +67,33 @@ final class ImportRules {
     M + "apply..",
     M + "background..",
     M + "backup..",
-    M + "bolt..",
-    M + "client..",
-    M + "dial..",
-    M + "gateway..",
-    M + "grpc..",
-    M + "http..",
-    M + "http2..",
+    M + "backup.bolt..",
+    M + "net.client..",
+    M + "net.dial..",
+    M + "net.gateway..",
+    M + "net.grpc..",
+    M + "net.http..",
+    M + "net.http2..",
     M + "lease..",
-    M + "local..",
+    M + "cli..",
     M + "log..",
-    M + "login..",
+    M + "auth..",
     M + "machine..",
     M + "metrics..",
     M + "peer..",
     M + "raft..",
     M + "read..",
-    M + "restore..",
-    M + "server..",
+    M + "member..",
     M + "service..",
     M + "snapshot..",
-    M + "tls..",
+    M + "net.tls..",
     M + "watch..",
     ENGINE
   };
 
   /** The packages that serve clients. */
   private static final String[] CLIENT_SIDE = {
-    M + "gateway..", M + "grpc..", M + "http..", M + "http2..", M + "service.."
+    M + "net.gateway..", M + "net.grpc..", M + "net.http..", M + "net.http2..", M + "service.."
   };
 
   /** Formats whose readers create objects of any class, or read other files. */
@@ -149,8 +147,8 @@ final class ImportRules {
               "java.util.Random"),
           Row.never(
               M + "raft",
-              M + "grpc..",
-              M + "http..",
+              M + "net.grpc..",
+              M + "net.http..",
               M + "service..",
               M + "machine.mvcc..",
               M + "machine.lease..",
@@ -174,29 +172,32 @@ final class ImportRules {
                   "java.util.concurrent.ThreadLocalRandom",
                   "java.security.SecureRandom")),
           Row.never(M + "apply..", CLIENT_SIDE),
-          Row.never(M + "watch..", M + "raft..", M + "grpc..", M + "http.."),
+          Row.never(M + "watch..", M + "raft..", M + "net.grpc..", M + "net.http.."),
           // Lease expiry may use the View's table, a persistent tree from which it loads leases.
-          Row.never(M + "lease..", join(READING, M + "machine.mvcc..", M + "grpc..", M + "http..")),
           Row.never(
-              M + "background..", join(READING, M + "machine.mvcc..", M + "grpc..", M + "http..")),
+              M + "lease..",
+              join(READING, M + "machine.mvcc..", M + "net.grpc..", M + "net.http..")),
+          Row.never(
+              M + "background..",
+              join(READING, M + "machine.mvcc..", M + "net.grpc..", M + "net.http..")),
           // Services report the engine's statistics; only the read and apply packages read its
           // data.
           Row.never(M + "service..", join(READING, "io.vertx.core.http..", "io.vertx.core.net..")),
-          Row.never(M + "login..", join(READING, CLIENT_SIDE)),
+          Row.never(M + "auth..", join(READING, CLIENT_SIDE)),
           Row.never(M + "read..", join(CLIENT_SIDE, M + "raft..", M + "backup..")),
           Row.never(M + "backup..", join(CLIENT_SIDE, M + "raft..", M + "apply..")),
-          Row.never(M + "grpc..", M + "gateway..", M + "raft..", M + "machine..", ENGINE),
-          Row.never(M + "gateway..", M + "http..", M + "raft..", M + "machine..", ENGINE),
+          Row.never(M + "net.grpc..", M + "net.gateway..", M + "raft..", M + "machine..", ENGINE),
+          Row.never(M + "net.gateway..", M + "net.http..", M + "raft..", M + "machine..", ENGINE),
           Row.only(
-              M + "http2..",
+              M + "net.http2..",
               "java..",
               "io.netty..",
               "it.unimi..",
               "org.slf4j..",
               "org.jspecify..",
               M + "base..",
-              M + "http2.."),
-          Row.never(M + "http..", M + "raft..", M + "machine..", ENGINE),
+              M + "net.http2.."),
+          Row.never(M + "net.http..", M + "raft..", M + "machine..", ENGINE),
           Row.never(M + "peer..", join(CLIENT_SIDE, M + "machine..", M + "apply..", ENGINE)),
           Row.never(
               M + "snapshot..",
@@ -206,16 +207,16 @@ final class ImportRules {
                   M + "lease..",
                   M + "watch..",
                   M + "read..",
-                  M + "server..")),
-          Row.only(M + "bolt..", "java..", M + "base..", M + "bolt..", "org.jspecify.."),
+                  M + "member..")),
+          Row.only(
+              M + "backup.bolt..", "java..", M + "base..", M + "backup.bolt..", "org.jspecify.."),
           Row.never(
-              M + "restore..",
-              join(CLIENT_SIDE, M + "apply..", M + "raft..", M + "server..", M + "eventloop..")),
-          Row.never(M + "dial..", join(CLIENT_SIDE, M + "client..", M + "peer..", M + "server..")),
-          Row.never(M + "tls..", ABOVE_LOOP),
+              M + "net.dial..",
+              join(CLIENT_SIDE, M + "net.client..", M + "peer..", M + "member..")),
+          Row.never(M + "net.tls..", ABOVE_LOOP),
           Row.never(M + "eventloop..", ABOVE_LOOP),
-          Row.never(M + "error..", join(ABOVE_LOOP, M + "eventloop..")),
-          Row.never(M + "base..", join(ABOVE_LOOP, M + "eventloop..", M + "error..")));
+          Row.never(M + "api.error..", join(ABOVE_LOOP, M + "eventloop..")),
+          Row.never(M + "base..", join(ABOVE_LOOP, M + "eventloop..", M + "api.error..")));
 
   /**
    * Internal parts of Vert.x, which only the packages below and {@code *Verticle} classes may use.
@@ -232,17 +233,17 @@ final class ImportRules {
 
   private static final List<String> VERTX_INSIDE_ALLOWED =
       List.of(
-          M + "dial..",
+          M + "net.dial..",
           M + "eventloop..",
-          M + "gateway..",
-          M + "grpc..",
-          M + "http..",
+          M + "net.gateway..",
+          M + "net.grpc..",
+          M + "net.http..",
           M + "peer..",
-          M + "server..",
-          M + "client..",
-          M + "local..",
+          M + "member..",
+          M + "net.client..",
+          M + "cli..",
           M + "metrics..",
-          M + "tls..",
+          M + "net.tls..",
           M + "bench..");
 
   /** What simulates and checks the program, which only the packages below may use. */

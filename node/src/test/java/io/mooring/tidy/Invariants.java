@@ -1,5 +1,6 @@
 package io.mooring.tidy;
 
+import io.mooring.testing.Sources;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.mooring.tidy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.testing.Sources;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

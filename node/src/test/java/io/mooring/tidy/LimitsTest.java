@@ -3,8 +3,9 @@ package io.mooring.tidy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.base.Limits;
-import io.mooring.server.config.Flag;
-import io.mooring.server.config.FlagCatalogue;
+import io.mooring.config.Flag;
+import io.mooring.config.FlagCatalogue;
+import io.mooring.testing.Sources;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -107,7 +108,7 @@ class LimitsTest {
   void errorsAndMetricsExist() {
     String code =
         Sources.javaFiles().stream()
-            .filter(file -> Sources.name(file).contains("node/src/main/"))
+            .filter(file -> Sources.name(file).matches("(api|node|cli)/src/main/.*"))
             .filter(file -> !file.endsWith(Path.of("base", "Limits.java")))
             .map(Sources::read)
             .collect(Collectors.joining());

@@ -33,7 +33,8 @@ final class SourceRules {
           Ban.of(
               "currentTimeMillis|Instant\\.now\\(|Clock\\.system",
               "Loop.nowNs, or a time that is passed in",
-              "/io/mooring/(eventloop|server|local|metrics)/|" + TESTS),
+              "/io/mooring/(eventloop|member|server|cli|metrics)/|/base/TemporaryDirectory|"
+                  + TESTS),
           Ban.of(
               "nanoTime\\(",
               "Loop.nowNs, or a time that is passed in",

@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.mooring.api.testing.Covers;
+import io.mooring.testing.Sources;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

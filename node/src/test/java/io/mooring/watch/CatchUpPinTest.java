@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.testing.Covers;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -19,7 +19,7 @@ import io.mooring.apply.EventBatch;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.sim.SimScheduler;
+import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import java.io.IOException;
 import java.io.UncheckedIOException;

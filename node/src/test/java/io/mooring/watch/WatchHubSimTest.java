@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

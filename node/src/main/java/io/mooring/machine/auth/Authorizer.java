@@ -1,7 +1,7 @@
 package io.mooring.machine.auth;
 
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,6 +1,8 @@
 package io.mooring.machine.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -12,8 +14,6 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;

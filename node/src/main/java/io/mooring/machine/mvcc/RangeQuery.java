@@ -1,14 +1,14 @@
 package io.mooring.machine.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeRequest.SortOrder;
 import io.mooring.api.etcdserverpb.RangeRequest.SortTarget;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

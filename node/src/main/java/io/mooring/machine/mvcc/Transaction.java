@@ -1,6 +1,8 @@
 package io.mooring.machine.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.Compare.CompareTarget;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -19,8 +21,6 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.lease.LeaseTable;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.mooring.machine.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -10,8 +12,6 @@ import io.mooring.api.etcdserverpb.RangeRequest.SortTarget;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.base.Limits;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.raft.core.Message;
-import io.mooring.sim.SimScheduler.SimLoop;
+import io.mooring.simulated.SimScheduler.SimLoop;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;

@@ -3,6 +3,8 @@ package io.mooring.sim.cluster;
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
@@ -11,8 +13,6 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.error.EtcdError;
-import io.mooring.error.WireError;
 import io.mooring.machine.lease.Lease;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.ReplyStream;

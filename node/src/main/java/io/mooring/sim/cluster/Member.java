@@ -2,7 +2,7 @@ package io.mooring.sim.cluster;
 
 import io.mooring.log.LogConfig;
 import io.mooring.raft.core.Configuration;
-import io.mooring.sim.SimFileStore;
+import io.mooring.simulated.SimFileStore;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;

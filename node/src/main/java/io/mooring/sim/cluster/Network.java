@@ -5,7 +5,7 @@ import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.peer.MessageCodec;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.core.Message;
-import io.mooring.sim.SimScheduler.SimLoop;
+import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Member.Builder;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
@@ -13,7 +14,6 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
-import io.mooring.error.EtcdError;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardSettings;
 import io.mooring.lease.GuardedPrefix;
@@ -58,9 +58,9 @@ import io.mooring.service.QuotaGuard;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.ServiceStats;
 import io.mooring.service.SlowRequests;
-import io.mooring.sim.ConfigBuilder;
-import io.mooring.sim.OpenAccess;
-import io.mooring.sim.SimScheduler.SimLoop;
+import io.mooring.simulated.ConfigBuilder;
+import io.mooring.simulated.OpenAccess;
+import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.snapshot.SnapshotService;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;

@@ -1,7 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.check.Report;
-import io.mooring.server.config.ConfigException;
+import io.mooring.config.ConfigException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

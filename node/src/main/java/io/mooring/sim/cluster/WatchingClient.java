@@ -10,7 +10,7 @@ import io.mooring.check.Report;
 import io.mooring.check.WatchCheck;
 import io.mooring.check.WatchTape;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.sim.KeySpace;
+import io.mooring.simulated.KeySpace;
 import io.mooring.watch.WatchSession;
 import io.mooring.watch.WatchSpec;
 import io.mooring.watch.WatchStream;

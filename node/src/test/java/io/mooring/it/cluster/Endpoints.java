@@ -1,6 +1,6 @@
 package io.mooring.it.cluster;
 
-import io.mooring.it.RawClient;
+import io.mooring.testing.RawClient;
 import java.util.List;
 
 /**

@@ -19,7 +19,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
-import io.mooring.it.RawClient;
+import io.mooring.testing.RawClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.mooring.it.cluster;
 
-import static io.mooring.gateway.JsonClient.base64;
+import static io.mooring.net.gateway.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.gateway.JsonClient;
-import io.mooring.gateway.RawExchange;
+import io.mooring.net.gateway.JsonClient;
+import io.mooring.net.gateway.RawExchange;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.mooring.it.cluster;
 
-import io.mooring.it.Tools;
+import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ import java.util.List;
  * <p>A preloaded library blocks the sync calls of a member for as long as a file exists. This class
  * compiles the library; without a compiler the test is skipped.
  */
-final class HeldSyncs {
+public final class HeldSyncs {
 
   private static final String LIBRARY =
       """
@@ -40,13 +40,13 @@ final class HeldSyncs {
   private final Path library;
 
   /** Compiles the library in a directory, which also has the files that hold the members. */
-  HeldSyncs(Path directory) throws IOException, InterruptedException {
+  public HeldSyncs(Path directory) throws IOException, InterruptedException {
     this.directory = directory;
     this.library = Tools.compileLibrary(directory, "hold", LIBRARY);
   }
 
   /** Returns the programs of some members, whose disks can be held from then on. */
-  List<Program> over(List<Program> members) {
+  public List<Program> over(List<Program> members) {
     List<Program> programs = new ArrayList<>();
     for (Program program : members) {
       Path file = file(programs.size());
@@ -55,11 +55,11 @@ final class HeldSyncs {
     return programs;
   }
 
-  void hold(int member) throws IOException {
+  public void hold(int member) throws IOException {
     Files.createFile(file(member));
   }
 
-  void release(int member) throws IOException {
+  public void release(int member) throws IOException {
     Files.delete(file(member));
   }
 

@@ -10,11 +10,11 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
-import io.mooring.it.RawClient;
-import io.mooring.it.RawClient.Reply;
 import io.mooring.machine.Machine;
 import io.mooring.machine.hash.StateHash;
-import io.mooring.sim.KeySpace;
+import io.mooring.simulated.KeySpace;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ import org.awaitility.Awaitility;
  * @param revision the newest revision
  * @param hash the state hash, which covers both the applied changes and the stored data
  */
-record KeptState(long revision, String hash) {
+public record KeptState(long revision, String hash) {
 
   private static final long CALL_TIMEOUT_MS = 2_000;
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -41,7 +41,7 @@ record KeptState(long revision, String hash) {
    * Stops all members of a cluster without clients, and returns the state that each has stored. The
    * states must be equal.
    */
-  static List<KeptState> ofAll(ServerCluster cluster) {
+  public static List<KeptState> ofAll(ServerCluster cluster) {
     for (int port : cluster.clientPorts()) {
       awaitRest(port);
     }

@@ -14,7 +14,7 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.it.RawClient;
+import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,9 +10,9 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.check.LeaseTape;
 import io.mooring.check.LeaseTape.Renewal;
-import io.mooring.it.RawClient;
-import io.mooring.it.RawClient.Reply;
 import io.mooring.sim.Calls;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Grants leases with one key each, keeps them alive for a while, and lets them expire. */
-final class LeaseUser implements Runnable {
+public final class LeaseUser implements Runnable {
 
   private static final long TTL_SECONDS = 2;
   private static final int KEEP_ALIVES = 3;
@@ -88,7 +88,7 @@ final class LeaseUser implements Runnable {
    * Returns the TTL in the answer, in seconds. Returns 0 if no answer arrives in time, which says
    * nothing about the lease.
    */
-  static long keepAlive(RawClient client, long leaseId) throws InterruptedException {
+  public static long keepAlive(RawClient client, long leaseId) throws InterruptedException {
     CompletableFuture<Long> ttlSeconds = new CompletableFuture<>();
     StreamObserver<LeaseKeepAliveRequest> requests =
         client.stream(

@@ -2,10 +2,10 @@ package io.mooring.it.cluster;
 
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
-import io.mooring.it.RawClient;
-import io.mooring.it.RawClient.Reply;
 import io.mooring.it.ServerProcess;
-import io.mooring.it.Tools;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
+import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.mooring.it.cluster;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
-import io.mooring.it.RawClient;
-import io.mooring.it.RawClient.Reply;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
 import java.time.Duration;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
@@ -12,19 +12,19 @@ import org.awaitility.Awaitility;
 /**
  * Reads all keys through one member of a cluster. The member may still be starting or catching up.
  */
-final class MemberReads {
+public final class MemberReads {
 
   private static final ByteString OPEN = ByteString.copyFrom(new byte[1]);
 
   private MemberReads() {}
 
   /** Creates a request for all keys, to which the caller can add options. */
-  static RangeRequest.Builder all() {
+  public static RangeRequest.Builder all() {
     return RangeRequest.newBuilder().setKey(OPEN).setRangeEnd(OPEN);
   }
 
   /** Returns the first acceptable answer of a member. */
-  static RangeResponse ask(
+  public static RangeResponse ask(
       int clientPort,
       long callTimeoutMs,
       Duration limit,

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.it.Etcdctl;
-import io.mooring.it.Etcdctl.Printed;
+import io.mooring.testing.Etcdctl;
+import io.mooring.testing.Etcdctl.Printed;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

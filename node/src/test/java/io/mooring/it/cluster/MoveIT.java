@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.it.Etcdctl;
+import io.mooring.testing.Etcdctl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -19,7 +19,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
-import io.mooring.it.RawClient;
+import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -96,7 +96,7 @@ public final class PeerNet implements AutoCloseable {
   }
 
   /** Delays each part of that traffic by a time that depends on its bytes, or on chance. */
-  void delay(int from, int to, IntToLongFunction millis) {
+  public void delay(int from, int to, IntToLongFunction millis) {
     link(from, to).delay(millis);
   }
 

@@ -1,7 +1,7 @@
 package io.mooring.it.cluster;
 
 import io.mooring.it.ServerProcess;
-import io.mooring.it.Tools;
+import io.mooring.testing.Tools;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -29,12 +29,12 @@ public record Program(String name, List<String> command) {
   }
 
   /** Returns Mooring with each of the three engines, for a cluster that mixes them. */
-  static List<Program> mixed(String... flags) {
+  public static List<Program> mixed(String... flags) {
     return Stream.of("lmdb", "rocksdb", "memory").map(engine -> mooring(engine, flags)).toList();
   }
 
   /** Returns this program with environment variables, each as {@code NAME=value}. */
-  Program withEnvironment(String... variables) {
+  public Program withEnvironment(String... variables) {
     List<String> longer = new ArrayList<>();
     longer.add(Tools.need("env", "coreutils").toString());
     longer.addAll(List.of(variables));
@@ -43,7 +43,7 @@ public record Program(String name, List<String> command) {
   }
 
   /** Returns Mooring with further flags for its JVM, which override earlier ones. */
-  Program withJvmFlags(String... flags) {
+  public Program withJvmFlags(String... flags) {
     List<String> longer = new ArrayList<>(command);
     longer.addAll(command.indexOf("-jar"), List.of(flags));
     return new Program(name, longer);

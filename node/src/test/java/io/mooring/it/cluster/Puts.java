@@ -5,8 +5,8 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
-import io.mooring.it.RawClient;
-import io.mooring.it.RawClient.Reply;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,17 +14,17 @@ import java.util.List;
  * Sends single calls to the members of a cluster. Each call ends with an answer or a timeout. Not
  * thread-safe.
  */
-final class Puts implements AutoCloseable {
+public final class Puts implements AutoCloseable {
 
   private final List<RawClient> clients = new ArrayList<>();
 
-  Puts(ServerCluster cluster, long timeoutMs) {
+  public Puts(ServerCluster cluster, long timeoutMs) {
     for (int port : cluster.clientPorts()) {
       clients.add(new RawClient(port, timeoutMs));
     }
   }
 
-  Reply<PutResponse> put(int member, String key, String value) {
+  public Reply<PutResponse> put(int member, String key, String value) {
     PutRequest put =
         PutRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
@@ -34,7 +34,7 @@ final class Puts implements AutoCloseable {
     return clients.get(member).call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance());
   }
 
-  Reply<RangeResponse> get(int member, String key, boolean serializable) {
+  public Reply<RangeResponse> get(int member, String key, boolean serializable) {
     RangeRequest range =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))
@@ -47,7 +47,7 @@ final class Puts implements AutoCloseable {
   }
 
   /** Returns the value that a linearizable read finds. */
-  String value(int member, String key) {
+  public String value(int member, String key) {
     return get(member, key, false).value().getKvs(0).getValue().toStringUtf8();
   }
 

@@ -14,7 +14,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Registry;
-import io.mooring.it.RawClient;
+import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -10,9 +10,9 @@ import io.mooring.api.etcdserverpb.MemberRemoveResponse;
 import io.mooring.api.etcdserverpb.MemberUpdateRequest;
 import io.mooring.api.etcdserverpb.MemberUpdateResponse;
 import io.mooring.api.etcdserverpb.StatusResponse;
-import io.mooring.it.RawClient;
-import io.mooring.it.RawClient.Reply;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -239,12 +239,12 @@ public final class ServerCluster implements AutoCloseable {
   }
 
   /** Returns a member's process, which may have ended by itself. */
-  ServerProcess process(int member) {
+  public ServerProcess process(int member) {
     return members.get(member).running();
   }
 
   /** Returns whether a member's process is running. */
-  boolean isAlive(int member) {
+  public boolean isAlive(int member) {
     return members.get(member).isAlive();
   }
 
@@ -259,7 +259,7 @@ public final class ServerCluster implements AutoCloseable {
   }
 
   /** Returns the data directory of a member. */
-  Path dataDir(int member) {
+  public Path dataDir(int member) {
     return members.get(member).dataDir();
   }
 
@@ -408,7 +408,7 @@ public final class ServerCluster implements AutoCloseable {
   }
 
   /** Returns the outputs of all members, for the message of a failure. */
-  String outputs() {
+  public String outputs() {
     return members.stream()
         .map(member -> member.name() + ":\n" + member.output())
         .collect(Collectors.joining("\n"));

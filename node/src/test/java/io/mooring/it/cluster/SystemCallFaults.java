@@ -1,6 +1,6 @@
 package io.mooring.it.cluster;
 
-import io.mooring.it.Tools;
+import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -19,7 +19,7 @@ import java.util.List;
  * replaces the functions of the C library, so the faults reach the JVM and the native engines
  * alike. The test and the library share a mapped file with the plan and the counts of faults.
  */
-final class SystemCallFaults {
+public final class SystemCallFaults {
 
   private static final String LIBRARY =
       """
@@ -128,7 +128,7 @@ final class SystemCallFaults {
   private static final int WRITE = 2;
 
   /** What happens to a write. */
-  enum WriteFault {
+  public enum WriteFault {
     SHORT(0),
     EIO(5),
     ENOSPC(28);
@@ -155,7 +155,7 @@ final class SystemCallFaults {
   }
 
   /** Compiles the library in a directory, and returns an empty plan for each of some members. */
-  static List<SystemCallFaults> of(Path directory, int members)
+  public static List<SystemCallFaults> of(Path directory, int members)
       throws IOException, InterruptedException {
     Path library = Tools.compileLibrary(directory, "faults", LIBRARY);
     List<SystemCallFaults> all = new ArrayList<>();
@@ -166,7 +166,7 @@ final class SystemCallFaults {
   }
 
   /** Returns a program that follows this plan. */
-  Program over(Program program) {
+  public Program over(Program program) {
     return program.withEnvironment("LD_PRELOAD=" + library, "FAULT_PLAN=" + file);
   }
 
@@ -175,12 +175,12 @@ final class SystemCallFaults {
    *
    * @param files a shell pattern below the directory {@code member}, such as {@code log/*.seg}
    */
-  void failSync(String files) {
+  public void failSync(String files) {
     begin(SYNC, files, WriteFault.EIO.errno, 1);
   }
 
   /** Makes one in {@code oneIn} writes fail at random; the pattern is that of {@link #failSync}. */
-  void failWrites(String files, WriteFault fault, int oneIn) {
+  public void failWrites(String files, WriteFault fault, int oneIn) {
     begin(WRITE, files, fault.errno, oneIn);
   }
 
@@ -192,22 +192,22 @@ final class SystemCallFaults {
   }
 
   /** Lets all file operations succeed again. */
-  void heal() {
+  public void heal() {
     plan.putLong(CALL, 0);
   }
 
   /** Returns the number of file operations that the last fault has hit. */
-  long hits() {
+  public long hits() {
     return plan.getLong(HITS);
   }
 
   /** Sets the distance of the wall clock from the true time. */
-  void shiftClock(Duration distance) {
+  public void shiftClock(Duration distance) {
     plan.putLong(CLOCK_SECONDS, distance.toSeconds());
   }
 
   /** Returns how often the member has read a wrong time. */
-  long wrongClockReads() {
+  public long wrongClockReads() {
     return plan.getLong(CLOCK_READS);
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.machine.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.Compare;
@@ -16,7 +17,6 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.AuthState;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.mvcc.KeyRange;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.mooring.machine.mvcc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -12,7 +13,6 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Limits;
-import io.mooring.error.EtcdError;
 import io.mooring.machine.CommandCodec;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;

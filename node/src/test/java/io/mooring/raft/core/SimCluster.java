@@ -1,7 +1,7 @@
 package io.mooring.raft.core;
 
 import io.mooring.raft.core.SimDisk.MachineState;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.log.SegmentLog;
-import io.mooring.sim.ConfigBuilder;
+import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;

@@ -3,6 +3,7 @@ package io.mooring.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
@@ -11,7 +12,6 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
-import io.mooring.error.EtcdError;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;

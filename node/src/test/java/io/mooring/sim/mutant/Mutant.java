@@ -1,6 +1,6 @@
 package io.mooring.sim.mutant;
 
-import io.mooring.tidy.Sources;
+import io.mooring.testing.Sources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,0 +1,270 @@
+package io.mooring.auth;
+
+import io.mooring.base.IoReason;
+import io.mooring.net.tls.CertifiedKey;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.auth.JWTOptions;
+import io.vertx.ext.auth.PubSecKeyOptions;
+import io.vertx.ext.auth.authentication.TokenCredentials;
+import io.vertx.ext.auth.jwt.JWTAuth;
+import io.vertx.ext.auth.jwt.JWTAuthOptions;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.crypto.params.AsymmetricKeyParameter;
+import org.bouncycastle.crypto.params.ECNamedDomainParameters;
+import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
+import org.bouncycastle.crypto.params.ECPublicKeyParameters;
+import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
+import org.bouncycastle.crypto.params.Ed25519PublicKeyParameters;
+import org.bouncycastle.crypto.params.RSAKeyParameters;
+import org.bouncycastle.crypto.params.RSAPrivateCrtKeyParameters;
+import org.bouncycastle.crypto.util.PrivateKeyFactory;
+import org.bouncycastle.crypto.util.PublicKeyFactory;
+import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
+import org.bouncycastle.math.ec.FixedPointCombMultiplier;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys with which tokens are signed and checked, from the same files that etcd reads. Private
+ * keys are PEM in the form of PKCS #8, PKCS #1 or SEC 1; public keys are PEM too, and may come in a
+ * certificate. The key of an HMAC is the whole content of its file, as it is. Immutable.
+ */
+public final class JwtKeys {
+
+  private final JWTAuth provider;
+  private final boolean canSign;
+
+  private JwtKeys(JWTAuth provider, boolean canSign) {
+    this.provider = provider;
+    this.canSign = canSign;
+  }
+
+  /** Signs and checks tokens with these keys and no other algorithm. It ignores expiry. */
+  JWTAuth provider() {
+    return provider;
+  }
+
+  /** Whether there is more than a public key. */
+  boolean canSign() {
+    return canSign;
+  }
+
+  /**
+   * Reads the keys, and tries them. Blocks.
+   *
+   * @param algorithm a name such as RS256, one of those that etcd knows
+   * @param publicKey not needed with a private key; ignored for HMAC
+   * @param privateKey without it, tokens are only checked
+   * @throws IllegalArgumentException names the file and the rule that it breaks
+   */
+  public static JwtKeys read(
+      String algorithm, @Nullable Path publicKey, @Nullable Path privateKey) {
+    JWTAuthOptions options =
+        new JWTAuthOptions()
+            .setJWTOptions(
+                new JWTOptions()
+                    .setAlgorithm(algorithm)
+                    .setNoTimestamp(true)
+                    .setIgnoreExpiration(true));
+    if (algorithm.startsWith("HS")) {
+      options.addPubSecKey(key(algorithm, secretIn(privateKey)));
+    } else {
+      addPair(options, algorithm, publicKey, privateKey);
+    }
+    boolean canSign = privateKey != null;
+    try {
+      JWTAuth provider = JWTAuth.create(null, options);
+      if (canSign) {
+        String token = provider.generateToken(new JsonObject());
+        if (provider.authenticate(new TokenCredentials(token)).failed()) {
+          throw new IllegalStateException("its signatures are invalid");
+        }
+      }
+      return new JwtKeys(provider, canSign);
+    } catch (RuntimeException unusable) {
+      Path file = privateKey == null ? publicKey : privateKey;
+      throw refuse(file, "cannot be used with " + algorithm + ": " + reason(unusable));
+    }
+  }
+
+  private static String reason(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return cause == null ? String.valueOf(failure.getMessage()) : reason(cause);
+  }
+
+  private static Buffer secretIn(@Nullable Path file) {
+    if (file == null) {
+      throw new IllegalArgumentException("priv-key is missing: it names the file with the secret");
+    }
+    try {
+      byte[] secret = Files.readAllBytes(file);
+      if (secret.length == 0) {
+        throw refuse(file, "must not be empty");
+      }
+      return Buffer.buffer(secret);
+    } catch (IOException e) {
+      throw refuse(file, "cannot be read: " + IoReason.of(e));
+    }
+  }
+
+  private static void addPair(
+      JWTAuthOptions options,
+      String algorithm,
+      @Nullable Path publicFile,
+      @Nullable Path privateFile) {
+    byte[] verifying = publicFile == null ? null : encode(publicKeyIn(publicFile, algorithm));
+    if (privateFile != null) {
+      PrivateKeyInfo signing = privateKeyIn(privateFile);
+      AsymmetricKeyParameter counterpart = publicKeyOf(signing, privateFile);
+      checkFits(counterpart, algorithm, privateFile);
+      byte[] derived = encode(counterpart);
+      if (verifying != null && !Arrays.equals(verifying, derived)) {
+        throw refuse(publicFile, "is not the public key of " + privateFile);
+      }
+      verifying = derived;
+      options.addPubSecKey(
+          key(algorithm, CertifiedKey.pem("PRIVATE KEY", encode(signing, privateFile))));
+    }
+    if (verifying == null) {
+      throw new IllegalArgumentException("priv-key or pub-key must name the file of a key");
+    }
+    options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", verifying)));
+  }
+
+  private static PrivateKeyInfo privateKeyIn(Path file) {
+    if (firstKeyIn(file) instanceof PrivateKeyInfo key) {
+      return key;
+    }
+    throw refuse(file, "must have a private key in PEM form, without a password");
+  }
+
+  private static AsymmetricKeyParameter publicKeyIn(Path file, String algorithm) {
+    if (!(firstKeyIn(file) instanceof SubjectPublicKeyInfo info)) {
+      throw refuse(file, "must have a public key or a certificate in PEM form");
+    }
+    AsymmetricKeyParameter key;
+    try {
+      key = PublicKeyFactory.createKey(info);
+    } catch (IOException | RuntimeException e) {
+      throw refuse(file, "has a public key that is malformed or of an unknown kind");
+    }
+    checkFits(key, algorithm, file);
+    return key;
+  }
+
+  /** Returns a {@link PrivateKeyInfo}, a {@link SubjectPublicKeyInfo}, or null. */
+  private static @Nullable Object firstKeyIn(Path file) {
+    try (Reader text = Files.newBufferedReader(file, StandardCharsets.ISO_8859_1);
+        PEMParser parser = new PEMParser(text)) {
+      for (Object part = parser.readObject(); part != null; part = parser.readObject()) {
+        if (part instanceof PEMKeyPair pair) {
+          return pair.getPrivateKeyInfo();
+        } else if (part instanceof X509CertificateHolder certificate) {
+          return certificate.getSubjectPublicKeyInfo();
+        } else if (part instanceof PrivateKeyInfo || part instanceof SubjectPublicKeyInfo) {
+          return part;
+        }
+        // OpenSSL writes the parameters of an elliptic curve before the key.
+      }
+      return null;
+    } catch (IOException e) {
+      throw refuse(file, "cannot be read: " + IoReason.of(e));
+    }
+  }
+
+  private static AsymmetricKeyParameter publicKeyOf(PrivateKeyInfo info, Path file) {
+    try {
+      AsymmetricKeyParameter key = PrivateKeyFactory.createKey(info);
+      if (key instanceof RSAPrivateCrtKeyParameters rsa) {
+        return new RSAKeyParameters(false, rsa.getModulus(), rsa.getPublicExponent());
+      } else if (key instanceof ECPrivateKeyParameters ec) {
+        return new ECPublicKeyParameters(
+            new FixedPointCombMultiplier().multiply(ec.getParameters().getG(), ec.getD()),
+            ec.getParameters());
+      } else if (key instanceof Ed25519PrivateKeyParameters ed) {
+        return ed.generatePublicKey();
+      }
+    } catch (IOException | RuntimeException e) {
+      throw refuse(file, "has a private key that is malformed or of an unknown kind");
+    }
+    throw refuse(file, "must have an RSA, EC or Ed25519 key");
+  }
+
+  private static void checkFits(AsymmetricKeyParameter key, String algorithm, Path file) {
+    boolean fits;
+    String needed;
+    switch (algorithm) {
+      case "ES256" -> {
+        fits = isOn(SECObjectIdentifiers.secp256r1, key);
+        needed = "an EC key on the curve P-256";
+      }
+      case "ES384" -> {
+        fits = isOn(SECObjectIdentifiers.secp384r1, key);
+        needed = "an EC key on the curve P-384";
+      }
+      case "ES512" -> {
+        fits = isOn(SECObjectIdentifiers.secp521r1, key);
+        needed = "an EC key on the curve P-521";
+      }
+      case "EdDSA" -> {
+        fits = key instanceof Ed25519PublicKeyParameters;
+        needed = "an Ed25519 key";
+      }
+      default -> {
+        fits = key instanceof RSAKeyParameters;
+        needed = "an RSA key";
+      }
+    }
+    if (!fits) {
+      throw refuse(file, "must have " + needed + " for " + algorithm);
+    }
+  }
+
+  private static boolean isOn(ASN1ObjectIdentifier curve, AsymmetricKeyParameter key) {
+    return key instanceof ECPublicKeyParameters ec
+        && ec.getParameters() instanceof ECNamedDomainParameters named
+        && named.getName().equals(curve);
+  }
+
+  private static byte[] encode(AsymmetricKeyParameter publicKey) {
+    try {
+      return SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(publicKey).getEncoded();
+    } catch (IOException e) {
+      throw new IllegalStateException(e); // it was decoded a moment ago
+    }
+  }
+
+  /** Encodes a key without the optional parts, which some versions of the JDK do not understand. */
+  private static byte[] encode(PrivateKeyInfo key, Path file) {
+    try {
+      return new PrivateKeyInfo(key.getPrivateKeyAlgorithm(), key.parsePrivateKey()).getEncoded();
+    } catch (IOException e) {
+      throw refuse(file, "has a private key of an unknown kind");
+    }
+  }
+
+  private static PubSecKeyOptions key(String algorithm, String pem) {
+    return key(algorithm, Buffer.buffer(pem));
+  }
+
+  private static PubSecKeyOptions key(String algorithm, Buffer key) {
+    return new PubSecKeyOptions().setAlgorithm(algorithm).setBuffer(key);
+  }
+
+  private static IllegalArgumentException refuse(@Nullable Path file, String rule) {
+    // Parsers quote what they have found, which may be anything.
+    return new IllegalArgumentException(file + ": " + rule.replaceAll("\\p{Cc}+", " "));
+  }
+}

@@ -1,0 +1,45 @@
+package io.mooring.backup;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.backup.bolt.BoltException;
+import io.mooring.backup.bolt.BoltReader;
+import java.nio.ByteBuffer;
+
+/** Decodes the values of etcd's bucket {@code key}. */
+final class KeyValues {
+
+  private KeyValues() {}
+
+  /** Decodes and checks a version. The result does not share the buffer. */
+  static KeyValue parse(StoredRevision at, ByteBuffer value) throws BoltException {
+    try {
+      KeyValue found = KeyValue.parseFrom(value.duplicate());
+      boolean valid =
+          !found.getKey().isEmpty()
+              && found.getVersion() > 0
+              && found.getCreateRevision() > 0
+              && found.getCreateRevision() <= at.main()
+              && found.getModRevision() == at.main();
+      if (valid) {
+        return found;
+      }
+    } catch (InvalidProtocolBufferException e) {
+      throw BoltReader.damaged("the value at revision " + at + ": " + e.getMessage());
+    }
+    throw BoltReader.damaged("the value at revision " + at + " does not belong to it");
+  }
+
+  /** Decodes the value of a delete, which has only a key. */
+  static byte[] deletedKey(StoredRevision at, ByteBuffer value) throws BoltException {
+    try {
+      KeyValue found = KeyValue.parseFrom(value.duplicate());
+      if (!found.getKey().isEmpty()) {
+        return found.getKey().toByteArray();
+      }
+    } catch (InvalidProtocolBufferException e) {
+      throw BoltReader.damaged("the delete at revision " + at + ": " + e.getMessage());
+    }
+    throw BoltReader.damaged("the delete at revision " + at + " has no key");
+  }
+}

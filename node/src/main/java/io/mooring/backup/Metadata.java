@@ -1,0 +1,66 @@
+package io.mooring.backup;
+
+import io.mooring.backup.bolt.BoltReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The single values of etcd's bucket {@code meta}.
+ *
+ * @param finishedCompaction last compaction whose revisions are all removed; -1 for none
+ * @param compactRevision the last compaction; -1 for none
+ * @param storageVersion empty if older than 3.6
+ */
+record Metadata(long finishedCompaction, long compactRevision, String storageVersion) {
+
+  private static final int NEWEST_MAJOR = 3;
+  private static final int NEWEST_MINOR = 7;
+
+  static Metadata read(BoltReader database) throws IOException {
+    Map<String, byte[]> values = new HashMap<>();
+    database.read("meta", (key, value) -> values.put(text(key), bytes(value)));
+    long finished = revision(values.get("finishedCompactRev"));
+    long scheduled = revision(values.get("scheduledCompactRev"));
+    byte[] version = values.getOrDefault("storageVersion", new byte[0]);
+    return new Metadata(
+        finished, Math.max(finished, scheduled), new String(version, StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Refuses a database of a later etcd, whose buckets may have a meaning that this version does not
+   * know.
+   */
+  void checkReadable() throws IOException {
+    String[] parts = storageVersion.split("\\.", -1);
+    if (storageVersion.isEmpty()) {
+      return;
+    }
+    if (parts.length < 2 || !parts[0].matches("[0-9]{1,4}") || !parts[1].matches("[0-9]{1,4}")) {
+      throw BoltReader.damaged("the storage version in bucket meta");
+    }
+    int version = Integer.parseInt(parts[0]) * 10_000 + Integer.parseInt(parts[1]);
+    if (version > NEWEST_MAJOR * 10_000 + NEWEST_MINOR) {
+      throw new IOException(
+          "written by etcd in storage version %s, this is Mooring, which reads up to %d.%d"
+              .formatted(storageVersion, NEWEST_MAJOR, NEWEST_MINOR));
+    }
+  }
+
+  static byte[] bytes(ByteBuffer source) {
+    byte[] copy = new byte[source.remaining()];
+    source.get(source.position(), copy);
+    return copy;
+  }
+
+  static String text(ByteBuffer source) {
+    return new String(bytes(source), StandardCharsets.UTF_8);
+  }
+
+  private static long revision(byte @Nullable [] value) throws IOException {
+    return value == null ? -1 : StoredRevision.ofCompaction(ByteBuffer.wrap(value));
+  }
+}

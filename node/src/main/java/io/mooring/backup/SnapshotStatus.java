@@ -1,0 +1,124 @@
+package io.mooring.backup;
+
+import io.mooring.backup.bolt.BoltReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.zip.CRC32C;
+
+/**
+ * The status of a snapshot, with the same values as {@code etcdutl snapshot status}.
+ *
+ * @param hash CRC-32C of all bucket names, keys and values in order
+ * @param revision the newest revision
+ * @param totalKey number of keys that exist at that revision. Computed without remembering the
+ *     keys; it may be a little too low if etcd was removing compacted revisions at that moment
+ * @param totalSize bytes of the database
+ * @param version version of etcd's storage, empty if older than 3.6
+ */
+public record SnapshotStatus(
+    int hash, long revision, long totalKey, long totalSize, String version) {
+
+  private static final long UNIT = 1000;
+
+  /** Reads the status, and checks the whole file while doing so. */
+  public static SnapshotStatus read(Path file) throws IOException {
+    try (BoltReader database = BoltReader.open(file)) {
+      Metadata metadata = Metadata.read(database);
+      Count count = new Count(metadata.finishedCompaction());
+      CRC32C crc = new CRC32C();
+      for (String bucket : database.buckets()) {
+        crc.update(bucket.getBytes(StandardCharsets.UTF_8));
+        boolean keys = bucket.equals("key");
+        database.read(
+            bucket,
+            (key, value) -> {
+              if (keys) {
+                count.add(StoredRevision.of(key), value);
+              }
+              crc.update(key);
+              crc.update(value);
+            });
+      }
+      return new SnapshotStatus(
+          (int) crc.getValue(),
+          count.revision,
+          count.keys,
+          database.byteCount(),
+          metadata.storageVersion());
+    }
+  }
+
+  /** Returns the status as one line, like etcdutl. */
+  public String simple() {
+    return "%x, %d, %d, %s, %s".formatted(hash, revision, totalKey, size(), version);
+  }
+
+  /** Returns the status as JSON, like etcdutl. */
+  public String json() {
+    return "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}"
+        .formatted(Integer.toUnsignedLong(hash), revision, totalKey, totalSize, version);
+  }
+
+  /** Returns the status as a table. */
+  public String table() {
+    String[] names = {"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"};
+    String[] values = {Integer.toHexString(hash), "" + revision, "" + totalKey, size(), version};
+    StringBuilder rule = new StringBuilder();
+    StringBuilder head = new StringBuilder("│");
+    StringBuilder row = new StringBuilder("│");
+    for (int i = 0; i < names.length; i++) {
+      int width = Math.max(names[i].length(), values[i].length());
+      rule.append(i == 0 ? "" : "┼").append("─".repeat(width + 2));
+      head.append(" %s │".formatted(centered(names[i], width)));
+      row.append((" %" + width + "s │").formatted(values[i]));
+    }
+    String top = "┌" + rule.toString().replace('┼', '┬') + "┐";
+    String bottom = "└" + rule.toString().replace('┼', '┴') + "┘";
+    return String.join("\n", top, head, "├" + rule + "┤", row, bottom);
+  }
+
+  private static String centered(String text, int width) {
+    int left = (width - text.length()) / 2;
+    return " ".repeat(left) + text + " ".repeat(width - text.length() - left);
+  }
+
+  /** Returns the size in units of 1000 with two digits, such as {@code 20 kB} or {@code 1.6 MB}. */
+  private String size() {
+    String[] units = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
+    double value = totalSize;
+    int unit = 0;
+    while (value >= UNIT) {
+      value /= UNIT;
+      unit++;
+    }
+    double rounded = Math.floor(value * 10 + 0.5) / 10;
+    String digits = unit > 0 && rounded < 10 ? "%.1f" : "%.0f";
+    return String.format(Locale.ROOT, digits + " %s", rounded, units[unit]);
+  }
+
+  /**
+   * Counts the keys that exist at the end. Each life of a key begins with version 1. Of the lives
+   * that had begun before the last compaction, exactly one version each is left from then.
+   */
+  private static final class Count {
+    private final long compacted;
+    private long revision;
+    private long keys;
+
+    Count(long compacted) {
+      this.compacted = compacted;
+    }
+
+    void add(StoredRevision at, ByteBuffer value) throws IOException {
+      revision = at.main();
+      if (at.tombstone()) {
+        keys -= at.main() > compacted ? 1 : 0;
+      } else if (at.main() <= compacted || KeyValues.parse(at, value).getVersion() == 1) {
+        keys++;
+      }
+    }
+  }
+}

@@ -1,0 +1,322 @@
+package io.mooring.backup.bolt;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a bbolt database: the buckets by name, and the entries of a bucket in order of their keys.
+ * One page of each level of a tree is in memory at a time, with the values that belong to it.
+ *
+ * <p>It reads every file that etcd writes: any page size, a freelist or none, free pages between
+ * the used ones, and small buckets inside the page that names them. Of the two metas, the valid one
+ * of the newest transaction counts.
+ *
+ * <p>Nothing in the file is trusted. Each page is checked before it is used: its id, its type, the
+ * bounds of its entries and the order of their keys. The first deviation ends the reading with a
+ * {@link BoltException}, which names the place. Confined to one thread.
+ */
+public final class BoltReader implements AutoCloseable {
+
+  /** Far above every tree: with two children a page, this many levels hold 2^64 leaves. */
+  private static final int MAX_LEVELS = 64;
+
+  private static final int MIN_PAGE_BYTES = 512;
+  private static final int MAX_PAGE_BYTES = 1 << 20;
+  private static final int META_BYTES = PageFormat.HEADER_BYTES + 64;
+
+  /** A page with a single large value; far above any request that etcd takes. */
+  private static final long MAX_READ_BYTES = 1 << 30;
+
+  private final FileChannel file;
+  private final Meta meta;
+  private final List<Bucket> buckets = new ArrayList<>();
+
+  /** Takes the entries of a bucket. */
+  public interface EntrySink {
+    /** Takes an entry. The buffers are valid only during the call. */
+    void entry(ByteBuffer key, ByteBuffer value) throws IOException;
+  }
+
+  private record Meta(int pageBytes, long rootPage, long pageCount, long transaction) {}
+
+  /**
+   * A bucket.
+   *
+   * @param rootPage 0 if the root is inside {@code inline}
+   */
+  private record Bucket(String name, long rootPage, ByteBuffer inline) {}
+
+  private BoltReader(FileChannel file) throws IOException {
+    this.file = file;
+    this.meta = readMeta();
+    new Walk(
+            "the root",
+            PageFormat.BUCKET_ELEMENT,
+            (name, value) -> {
+              if (value.remaining() < PageFormat.BUCKET_VALUE_BYTES) {
+                throw new BoltException("a bucket of " + value.remaining() + " bytes");
+              }
+              ByteBuffer inline = PageFormat.allocate(value.remaining());
+              inline.put(value).flip();
+              long root = inline.getLong(0);
+              inline.position(PageFormat.BUCKET_VALUE_BYTES);
+              buckets.add(new Bucket(text(name), root, inline.slice()));
+            })
+        .page(meta.rootPage, 0);
+  }
+
+  /** Opens a database and reads the names of its buckets. */
+  public static BoltReader open(Path path) throws IOException {
+    FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
+    try {
+      return new BoltReader(file);
+    } catch (IOException | RuntimeException e) {
+      file.close();
+      throw e;
+    }
+  }
+
+  /** Returns the exception for content that is damaged, though its page is well-formed. */
+  public static BoltException damaged(String what) {
+    return new BoltException("damaged: " + what);
+  }
+
+  /** Returns the length of the database. The file may be longer. */
+  public long byteCount() {
+    return meta.pageCount * meta.pageBytes;
+  }
+
+  /** Returns the names of all buckets, in order. */
+  public List<String> buckets() {
+    return buckets.stream().map(Bucket::name).toList();
+  }
+
+  /** Reads all entries of a bucket in order. A bucket that does not exist has none. */
+  public void read(String bucket, EntrySink sink) throws IOException {
+    for (Bucket each : buckets) {
+      if (each.name.equals(bucket)) {
+        Walk walk = new Walk("bucket " + bucket, 0, sink);
+        if (each.rootPage == 0) {
+          walk.inline(each.inline);
+        } else {
+          walk.page(each.rootPage, 0);
+        }
+      }
+    }
+  }
+
+  /** Reads all entries of all buckets, only to check them. */
+  public void verify() throws IOException {
+    for (String bucket : buckets()) {
+      read(bucket, (key, value) -> {});
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+
+  private Meta readMeta() throws IOException {
+    if (file.size() < 2L * MIN_PAGE_BYTES) {
+      throw new BoltException("no bbolt database: it has only " + file.size() + " bytes");
+    }
+    Meta newest = metaAt(0, 0);
+    // The second meta is one page behind the first, whose page size is unknown if it is damaged.
+    for (int bytes = MIN_PAGE_BYTES; bytes <= MAX_PAGE_BYTES; bytes *= 2) {
+      if (newest == null || newest.pageBytes == bytes) {
+        Meta second = metaAt(bytes, bytes);
+        if (second != null && (newest == null || second.transaction > newest.transaction)) {
+          newest = second;
+        }
+      }
+    }
+    if (newest == null) {
+      throw new BoltException(
+          "no bbolt database, or both of its metas (pages 0 and 1) are damaged");
+    }
+    long needed = newest.pageCount * newest.pageBytes;
+    if (file.size() < needed) {
+      throw new BoltException(
+          "truncated: the database has %d bytes, the file only %d".formatted(needed, file.size()));
+    }
+    return newest;
+  }
+
+  /**
+   * Reads a meta.
+   *
+   * @param pageBytes the page size that it must state; 0 for any
+   * @return null if there is no valid one
+   */
+  private @Nullable Meta metaAt(long offset, int pageBytes) throws IOException {
+    if (offset + META_BYTES > file.size()) {
+      return null;
+    }
+    ByteBuffer page = read(offset, META_BYTES);
+    int at = PageFormat.HEADER_BYTES;
+    int stated = page.getInt(at + 8);
+    Meta found =
+        new Meta(stated, page.getLong(at + 16), page.getLong(at + 40), page.getLong(at + 48));
+    boolean valid =
+        page.getInt(at) == PageFormat.MAGIC
+            && page.getInt(at + 4) == PageFormat.VERSION
+            && page.getLong(at + PageFormat.CHECKED_META_BYTES) == PageFormat.metaChecksum(page, at)
+            && (pageBytes == 0 || pageBytes == stated)
+            && stated >= MIN_PAGE_BYTES
+            && stated <= MAX_PAGE_BYTES
+            && found.pageCount > 0
+            && found.pageCount <= Long.MAX_VALUE / MAX_PAGE_BYTES;
+    return valid ? found : null;
+  }
+
+  private ByteBuffer read(long offset, int byteCount) throws IOException {
+    ByteBuffer into = PageFormat.allocate(byteCount);
+    while (into.hasRemaining()) {
+      if (file.read(into, offset + into.position()) < 0) {
+        throw new BoltException("the file ends at offset " + (offset + into.position()));
+      }
+    }
+    return into.flip();
+  }
+
+  private static String text(ByteBuffer source) {
+    return StandardCharsets.UTF_8.decode(source.duplicate()).toString();
+  }
+
+  /** One passage through a tree. */
+  private final class Walk {
+    private final String tree;
+    private final int elementFlags;
+    private final EntrySink sink;
+    private byte[] lastKey = new byte[64];
+    private int lastKeyBytes;
+
+    /** A tree with a cycle would never end. */
+    private long pagesLeft = meta.pageCount;
+
+    Walk(String tree, int elementFlags, EntrySink sink) {
+      this.tree = tree;
+      this.elementFlags = elementFlags;
+      this.sink = sink;
+    }
+
+    void inline(ByteBuffer page) throws IOException {
+      page.order(ByteOrder.LITTLE_ENDIAN);
+      if (page.remaining() < PageFormat.HEADER_BYTES || page.getShort(8) != PageFormat.LEAF) {
+        throw damaged(0, "its page inside the root is no leaf");
+      }
+      leaf(0, page);
+    }
+
+    void page(long id, int level) throws IOException {
+      if (id < 2 || id >= meta.pageCount) {
+        throw damaged(id, "the file has pages 2 to " + (meta.pageCount - 1));
+      }
+      if (level > MAX_LEVELS || --pagesLeft < 0) {
+        throw damaged(id, "the tree has a cycle");
+      }
+      long offset = id * meta.pageBytes;
+      ByteBuffer page = read(offset, meta.pageBytes);
+      if (page.getLong(0) != id) {
+        throw damaged(id, "it states to be page " + Long.toUnsignedString(page.getLong(0)));
+      }
+      long overflow = Integer.toUnsignedLong(page.getInt(12));
+      long byteCount = (overflow + 1) * meta.pageBytes;
+      if (id + overflow >= meta.pageCount || byteCount > MAX_READ_BYTES) {
+        throw damaged(id, "it states to have " + overflow + " more pages");
+      }
+      if (overflow > 0) {
+        page = read(offset, (int) byteCount);
+      }
+      switch (page.getShort(8)) {
+        case PageFormat.LEAF -> leaf(id, page);
+        case PageFormat.BRANCH -> branch(id, page, level);
+        default -> throw damaged(id, "type " + page.getShort(8) + " is neither branch nor leaf");
+      }
+    }
+
+    private void branch(long id, ByteBuffer page, int level) throws IOException {
+      int count = count(id, page);
+      if (count == 0) {
+        throw damaged(id, "a branch without children");
+      }
+      for (int i = 0; i < count; i++) {
+        int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;
+        ByteBuffer key = part(id, page, element, page.getInt(element), page.getInt(element + 4));
+        // All keys of the child are at or above this one, and all earlier ones below it.
+        if (lastKeyBytes > 0 && compareWithLast(key) <= 0) {
+          throw damaged(id, "key " + i + " is not above the keys before it");
+        }
+        page(page.getLong(element + 8), level + 1);
+      }
+    }
+
+    private void leaf(long id, ByteBuffer page) throws IOException {
+      int count = count(id, page);
+      for (int i = 0; i < count; i++) {
+        int element = PageFormat.HEADER_BYTES + i * PageFormat.ELEMENT_BYTES;
+        int position = page.getInt(element + 4);
+        int keyBytes = page.getInt(element + 8);
+        ByteBuffer key = part(id, page, element, position, keyBytes);
+        ByteBuffer value =
+            part(id, page, element, (long) position + keyBytes, page.getInt(element + 12));
+        if (keyBytes == 0 || (lastKeyBytes > 0 && compareWithLast(key) <= 0)) {
+          throw damaged(id, "key " + i + " is not above the one before it");
+        }
+        if (page.getInt(element) != elementFlags) {
+          throw damaged(id, "entry " + i + " has the flags " + page.getInt(element));
+        }
+        if (lastKey.length < keyBytes) {
+          lastKey = new byte[2 * keyBytes];
+        }
+        key.get(key.position(), lastKey, 0, keyBytes);
+        lastKeyBytes = keyBytes;
+        sink.entry(key, value);
+      }
+    }
+
+    private int count(long id, ByteBuffer page) throws BoltException {
+      int count = Short.toUnsignedInt(page.getShort(10));
+      if (PageFormat.HEADER_BYTES + (long) count * PageFormat.ELEMENT_BYTES > page.limit()) {
+        throw damaged(id, "it states to have " + count + " entries");
+      }
+      return count;
+    }
+
+    private int compareWithLast(ByteBuffer key) {
+      byte[] array = key.array();
+      int from = key.arrayOffset() + key.position();
+      return Arrays.compareUnsigned(array, from, from + key.remaining(), lastKey, 0, lastKeyBytes);
+    }
+
+    /** Returns a part of a page, whose position counts from its element. */
+    private ByteBuffer part(long id, ByteBuffer page, int element, long position, int length)
+        throws BoltException {
+      long from = element + position;
+      if (position < 0 || length < 0 || from + length > page.limit()) {
+        throw damaged(id, "an entry ends outside of the page");
+      }
+      return page.slice((int) from, length);
+    }
+
+    private BoltException damaged(long id, String what) {
+      return new BoltException(
+          "damaged at page %s (offset %s, %s): %s"
+              .formatted(
+                  Long.toUnsignedString(id),
+                  Long.toUnsignedString(id * meta.pageBytes),
+                  tree,
+                  what));
+    }
+  }
+}

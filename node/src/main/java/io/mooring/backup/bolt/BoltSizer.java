@@ -1,0 +1,59 @@
+package io.mooring.backup.bolt;
+
+/**
+ * Computes the size of a database before {@link BoltWriter} writes it. It takes the same buckets
+ * and entries in the same order, but only their lengths.
+ *
+ * <p>Confined to one thread at a time.
+ */
+public final class BoltSizer {
+
+  private final TreeLayout buckets = new TreeLayout(new PageCounter());
+  private TreeLayout entries = new TreeLayout(new PageCounter());
+  private int nameBytes;
+  private long pageCount = BoltWriter.FIRST_TREE_PAGE;
+  private long lastPage;
+
+  /**
+   * Begins the next bucket.
+   *
+   * @param length bytes of its name
+   */
+  public void bucket(int length) {
+    endBucket();
+    nameBytes = length;
+  }
+
+  /** Adds an entry to the bucket. */
+  public void entry(int keyBytes, int valueBytes) {
+    entries.entry(keyBytes, valueBytes);
+  }
+
+  /** Returns the size of the database. Nothing may be added afterwards. */
+  public BoltSize finish() {
+    endBucket();
+    buckets.finish();
+    return new BoltSize(lastPage, pageCount);
+  }
+
+  private void endBucket() {
+    if (nameBytes > 0) {
+      entries.finish();
+      buckets.entry(nameBytes, PageFormat.BUCKET_VALUE_BYTES);
+      entries = new TreeLayout(new PageCounter());
+    }
+  }
+
+  private final class PageCounter implements TreeLayout.Pages {
+    @Override
+    public void leaf(long count) {
+      lastPage = pageCount;
+      pageCount += count;
+    }
+
+    @Override
+    public void branch(int level, int childCount, long count) {
+      leaf(count);
+    }
+  }
+}

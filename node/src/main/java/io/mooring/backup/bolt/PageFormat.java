@@ -1,0 +1,62 @@
+package io.mooring.backup.bolt;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/**
+ * The layout of bbolt pages. All numbers are little-endian.
+ *
+ * <pre>
+ *  page     | id 8 | flags 2 | count 2 | overflow 4 | elements, count times | keys and values |
+ *  branch element       | pos 4 | key length 4 | child page 8 |
+ *  leaf element         | flags 4 | pos 4 | key length 4 | value length 4 |
+ *  value of a bucket    | root page 8 | sequence 8 | the root page itself, if root page is 0 |
+ *  meta (after the page header)
+ *      | magic 4 | version 4 | page size 4 | flags 4 | root page 8 | sequence 8 |
+ *      | freelist page 8 | page count 8 | transaction 8 | FNV-1a checksum of all before, 8 |
+ * </pre>
+ *
+ * <p>{@code overflow} counts the pages that follow and belong to this one, and {@code pos} is the
+ * distance from the start of the element to its key. The value stands right behind the key.
+ */
+final class PageFormat {
+
+  static final int HEADER_BYTES = 16;
+  static final int ELEMENT_BYTES = 16;
+  static final int BUCKET_VALUE_BYTES = 16;
+
+  static final int BRANCH = 0x01;
+  static final int LEAF = 0x02;
+  static final int META = 0x04;
+  static final int FREELIST = 0x10;
+
+  /** Flag of a leaf element whose value is a bucket. */
+  static final int BUCKET_ELEMENT = 0x01;
+
+  static final int MAGIC = 0xED0CDAED;
+  static final int VERSION = 2;
+
+  /** Bytes of the meta that the checksum covers. */
+  static final int CHECKED_META_BYTES = 56;
+
+  /** Stands for a freelist that is not stored: every page that no tree uses is free. */
+  static final long NO_FREELIST = -1;
+
+  /** A count that stands for "65535 or more"; the first element then is the real count. */
+  static final int LONG_FREELIST_COUNT = 0xffff;
+
+  private PageFormat() {}
+
+  /** Computes the FNV-1a checksum of a meta that starts at an index of the buffer. */
+  static long metaChecksum(ByteBuffer buffer, int from) {
+    long hash = 0xcbf29ce484222325L;
+    for (int at = from; at < from + CHECKED_META_BYTES; at++) {
+      hash = (hash ^ (buffer.get(at) & 0xff)) * 0x100000001b3L;
+    }
+    return hash;
+  }
+
+  static ByteBuffer allocate(int byteCount) {
+    return ByteBuffer.allocate(byteCount).order(ByteOrder.LITTLE_ENDIAN);
+  }
+}

@@ -1,0 +1,183 @@
+package io.mooring.cli;
+
+import io.mooring.config.CommandLineParser;
+import io.mooring.config.ConfigException;
+import io.mooring.config.Flag;
+import io.mooring.config.Flag.Group;
+import io.mooring.config.Flag.Treatment;
+import io.mooring.config.FlagCatalogue;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Setting;
+import io.mooring.config.Setting.Source;
+import io.mooring.config.Settings;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The command {@code mooring config}. It shows what settings a start would have, and writes the
+ * sample file and the reference page from the {@link FlagCatalogue}.
+ */
+public final class ConfigCommand {
+
+  /** The help of the command. */
+  public static final String HELP =
+      """
+      Usage: mooring config show [flags]
+             mooring config sample
+             mooring config reference
+
+      show prints the settings that a start with the same flags, environment and file would have:
+      each with its value, the place that sets it, and its default. It also checks them, and
+      starts nothing. sample prints a configuration file with every setting and its default.
+      reference prints the page docs/flags.md.
+      """;
+
+  private static final int VALUE_WIDTH = 40;
+
+  private ConfigCommand() {}
+
+  /**
+   * Runs the command.
+   *
+   * @param arguments those after {@code config}
+   * @param engines names of the available storage engines
+   * @return the exit code
+   * @throws ConfigException for a wrong argument or setting
+   */
+  public static int run(
+      List<String> arguments,
+      Map<String, String> environment,
+      Set<String> engines,
+      PrintStream out) {
+    String verb = arguments.isEmpty() ? "" : arguments.get(0);
+    List<String> flags = arguments.subList(Math.min(1, arguments.size()), arguments.size());
+    if (!verb.equals("show") && !flags.isEmpty()) {
+      throw ConfigException.of("config " + verb + " takes no arguments");
+    }
+    switch (verb) {
+      case "show" -> show(flags, environment, engines, out);
+      case "sample" -> out.print(sample());
+      case "reference" -> out.print(reference());
+      default ->
+          throw ConfigException.of(
+              "config needs one of show, sample and reference; see mooring config --help");
+    }
+    return 0;
+  }
+
+  private static void show(
+      List<String> flags, Map<String, String> environment, Set<String> engines, PrintStream out) {
+    CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
+    Settings settings = Settings.resolve(parsed.flags(), environment);
+    NodeConfig config = NodeConfig.read(settings, engines);
+    String format = "%-34s %-" + VALUE_WIDTH + "s %-34s %s%n";
+    out.printf(format, "SETTING", "VALUE", "SET BY", "DEFAULT");
+    for (Flag flag : FlagCatalogue.instance().all()) {
+      Setting setting = settings.get(flag.name());
+      boolean set = setting.source() != Source.DEFAULT;
+      if (set || flag.treatment() == Treatment.HONOURED) {
+        String value =
+            flag.name().equals("data-dir") ? config.dataDir().toString() : setting.printable();
+        String origin = flag.treatment() == Treatment.NOTED ? " (no effect)" : "";
+        out.printf(
+            format,
+            flag.name(),
+            shown(value),
+            setting.origin() + origin,
+            shown(flag.defaultValue()));
+      }
+    }
+    List<String> notes = new ArrayList<>(parsed.notes());
+    notes.addAll(settings.notes());
+    notes.forEach(note -> out.println("note: " + note));
+    config.warnings().forEach(warning -> out.println("warning: " + warning));
+  }
+
+  private static String shown(String value) {
+    return value.isEmpty() ? "-" : value;
+  }
+
+  /** Returns a configuration file in which every setting is a comment with its default. */
+  static String sample() {
+    StringBuilder out = new StringBuilder();
+    out.append(
+        """
+        # Every setting of Mooring with its default. Copy this file, remove the # before the
+        # settings that you change, and start with: ./mooring --config-file FILE
+        # Written by: ./mooring config sample
+        """);
+    for (Group group : Group.values()) {
+      out.append("\n# ").append(group.title()).append('\n');
+      for (Flag flag : FlagCatalogue.instance().all()) {
+        if (flag.group() == group
+            && flag.treatment() == Treatment.HONOURED
+            && !flag.name().equals("config-file")) {
+          out.append("\n# ").append(flag.help()).append("\n#").append(flag.name()).append(':');
+          out.append(flag.defaultValue().isEmpty() ? "" : " " + yaml(flag)).append('\n');
+        }
+      }
+    }
+    return out.toString();
+  }
+
+  private static String yaml(Flag flag) {
+    return flag.defaultValue().matches("[a-zA-Z0-9.][a-zA-Z0-9.:/-]*")
+        ? flag.defaultValue()
+        : "'" + flag.defaultValue().replace("'", "''") + "'";
+  }
+
+  /** Returns the reference of all flags as Markdown. */
+  static String reference() {
+    StringBuilder out = new StringBuilder();
+    out.append(
+        """
+        # All settings
+
+        Each is a flag (`--name m1`), an environment variable (`MOORING_NAME` or `ETCD_NAME`) and a
+        key of the configuration file (`name: m1`). [configuration.md](configuration.md) explains
+        the rules, and what differs from etcd. `./mooring config show` prints the values in force
+        and where each comes from. This page is written by `./mooring config reference`.
+        """);
+    for (Group group : Group.values()) {
+      out.append("\n## ").append(group.title()).append("\n\n");
+      out.append("| setting | default | meaning |\n|---|---|---|\n");
+      rows(out, group, Treatment.HONOURED);
+    }
+    out.append(
+        """
+
+        ## Accepted without effect
+
+        etcd has these settings. Mooring notes them in the log and goes on.
+
+        | setting | why it has no effect |
+        |---|---|
+        """);
+    for (Flag flag : FlagCatalogue.instance().all()) {
+      if (flag.treatment() == Treatment.NOTED) {
+        out.append("| `").append(flag.name()).append("` | ").append(cell(flag.help()));
+        out.append(" |\n");
+      }
+    }
+    return out.toString();
+  }
+
+  private static void rows(StringBuilder out, Group group, Treatment treatment) {
+    for (Flag flag : FlagCatalogue.instance().all()) {
+      if (flag.group() == group && flag.treatment() == treatment) {
+        String value = flag.defaultValue();
+        out.append("| `").append(flag.name()).append("` | ");
+        out.append(value.isEmpty() ? "" : "`" + cell(value) + "`").append(" | ");
+        out.append(cell(flag.help()));
+        out.append(" |\n");
+      }
+    }
+  }
+
+  private static String cell(String text) {
+    return text.replace("|", "\\|").replace("<", "&lt;");
+  }
+}

@@ -1,0 +1,292 @@
+package io.mooring.cli.process;
+
+import io.mooring.base.Check;
+import io.mooring.base.IoReason;
+import io.mooring.base.StartException;
+import io.mooring.config.LogRotation;
+import io.mooring.config.NodeConfig.Logs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.logging.log4j.Level;
+import org.apache.logging.log4j.core.Appender;
+import org.apache.logging.log4j.core.LoggerContext;
+import org.apache.logging.log4j.core.StringLayout;
+import org.apache.logging.log4j.core.appender.ConsoleAppender;
+import org.apache.logging.log4j.core.appender.FileAppender;
+import org.apache.logging.log4j.core.appender.RollingFileAppender;
+import org.apache.logging.log4j.core.appender.rolling.DefaultRolloverStrategy;
+import org.apache.logging.log4j.core.appender.rolling.SizeBasedTriggeringPolicy;
+import org.apache.logging.log4j.core.appender.rolling.action.Action;
+import org.apache.logging.log4j.core.appender.rolling.action.DeleteAction;
+import org.apache.logging.log4j.core.appender.rolling.action.IfAccumulatedFileCount;
+import org.apache.logging.log4j.core.appender.rolling.action.IfAny;
+import org.apache.logging.log4j.core.appender.rolling.action.IfFileName;
+import org.apache.logging.log4j.core.appender.rolling.action.IfLastModified;
+import org.apache.logging.log4j.core.appender.rolling.action.PathCondition;
+import org.apache.logging.log4j.core.config.AbstractConfiguration;
+import org.apache.logging.log4j.core.config.Configuration;
+import org.apache.logging.log4j.core.config.ConfigurationSource;
+import org.apache.logging.log4j.core.config.Configurator;
+import org.apache.logging.log4j.core.config.LoggerConfig;
+import org.apache.logging.log4j.core.layout.PatternLayout;
+import org.apache.logging.log4j.layout.template.json.JsonTemplateLayout;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Configures Log4j for the program, before the first logger is created. An application that embeds
+ * a {@code Node} configures its own log backend, and does not use this class.
+ */
+public final class Logging {
+
+  /**
+   * The message on one line. Clients choose parts of it, such as host names, so control characters
+   * are escaped as in JSON, and characters that would reorder the text are left out. Otherwise they
+   * could forge lines, or change what a terminal shows.
+   */
+  private static final String MESSAGE =
+      "%replace{%encode{%msg}{JSON}}" + "{\\\\([\"\\\\/])|[\\u2028-\\u202e\\u2066-\\u2069]}{$1}";
+
+  /** The stack trace, in which only frames and causes begin a line, and no text of a message. */
+  private static final String TRACE =
+      "%replace{%throwable}"
+          + "{\\R(?!\\t*(at |\\.\\.\\. |Caused by: |Suppressed: )|\\z)|[\\p{Cc}&&[^\\n\\t]]}{ }";
+
+  private static final String PATTERN =
+      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'}{UTC} %-5level %logger{1} " + MESSAGE + "%n" + TRACE;
+
+  /** The levels of libraries, unless the log is at DEBUG. */
+  private static final Map<String, Level> QUIET =
+      Map.of(
+          // The warnings of Netty are for developers, not for operators.
+          "io.netty", Level.ERROR,
+          // Logs an error for each connection that is not HTTP, so any client could fill the log.
+          "io.vertx.core.net.impl.ConnectionBase", Level.OFF,
+          // Warns without a cause of a connection that closes at once; its caller names the cause.
+          "io.vertx.core.http.impl.HttpClientConnection", Level.ERROR,
+          // Logs an error when a connection ends after its event loop, which any stop can cause.
+          "io.netty.util.concurrent.DefaultPromise.rejectedExecution", Level.OFF);
+
+  private Logging() {}
+
+  /**
+   * Installs the configuration.
+   *
+   * @throws StartException when a file of the log cannot be written
+   */
+  public static LoggerContext install(Logs logs) {
+    logs.outputs().forEach(Logging::checkWritable);
+    Configuration configuration;
+    try {
+      configuration = configuration(logs);
+    } catch (IllegalStateException e) {
+      // Log4j has printed the reason. This happens with a special file, such as a socket.
+      throw new StartException("cannot write the log to " + logs.outputs() + " (--log-outputs)");
+    }
+    LoggerContext context = Configurator.initialize(configuration);
+    setLevel(context, logs.level());
+    return context;
+  }
+
+  /** Log4j itself would report a file that it cannot open with several stack traces. */
+  private static void checkWritable(String output) {
+    if (console(output) != null) {
+      return;
+    }
+    Path file = Path.of(output).toAbsolutePath();
+    try {
+      Path directory = file.getParent();
+      if (directory != null && !Files.isDirectory(directory)) {
+        Files.createDirectories(directory);
+      }
+      // Special files are not opened here: the reader of a pipe would take the close for the end.
+      if (!Files.exists(file) || Files.isRegularFile(file) || Files.isDirectory(file)) {
+        Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
+      }
+    } catch (IOException e) {
+      throw new StartException(
+          "cannot write the log to " + file + " (--log-outputs): " + IoReason.of(e));
+    }
+  }
+
+  /** Turns all logging off. */
+  public static void silence() {
+    Configurator.initialize(new FixedConfiguration(Level.OFF));
+  }
+
+  /** Changes the level of the installed configuration. Its outputs stay open. */
+  public static void setLevel(Logs logs) {
+    LoggerContext context = LoggerContext.getContext(false);
+    setLevel(context, logs.level());
+    started(context);
+  }
+
+  /** Reports that the start is over, whose lines are all written. */
+  static void started(LoggerContext context) {
+    if (context.getConfiguration().getRootLogger().getFilter() instanceof LogRateFilter filter) {
+      filter.started();
+    }
+  }
+
+  /** Sets the level. At DEBUG all lines are written; otherwise their rate is limited. */
+  static void setLevel(LoggerContext context, String name) {
+    Level level = Level.valueOf(name);
+    boolean debug = level.equals(Level.DEBUG);
+    Configuration config = context.getConfiguration();
+    LoggerConfig root = config.getRootLogger();
+    root.setLevel(level);
+    config
+        .getLoggers()
+        .forEach((logger, own) -> own.setLevel(debug ? level : QUIET.getOrDefault(logger, level)));
+    if (debug) {
+      root.removeFilter(root.getFilter());
+    } else if (!root.hasFilter()) {
+      root.addFilter(new LogRateFilter(System::nanoTime));
+    }
+    context.updateLoggers();
+  }
+
+  /** Returns the configuration with level, format and outputs. */
+  static Configuration configuration(Logs logs) {
+    FixedConfiguration config = new FixedConfiguration(Level.valueOf(logs.level()));
+    int number = 0;
+    for (String output : logs.outputs()) {
+      Appender appender = appender(config, "output" + number++, output, logs);
+      config.addAppender(appender);
+      config.getRootLogger().addAppender(appender, null, null);
+    }
+    QUIET.forEach(
+        (logger, level) ->
+            config.addLogger(logger, new LoggerConfig(logger, level, /* additive= */ true)));
+    return config;
+  }
+
+  /** Returns the stream that an output names; null for a file. */
+  private static ConsoleAppender.@Nullable Target console(String output) {
+    return switch (output) {
+      case "stderr" -> ConsoleAppender.Target.SYSTEM_ERR;
+      case "stdout" -> ConsoleAppender.Target.SYSTEM_OUT;
+      default -> null;
+    };
+  }
+
+  private static Appender appender(Configuration config, String name, String output, Logs logs) {
+    StringLayout layout = layout(config, logs.json());
+    ConsoleAppender.Target console = console(output);
+    if (console != null) {
+      return ConsoleAppender.newBuilder()
+          .setTarget(console)
+          .setName(name)
+          .setLayout(layout)
+          .setConfiguration(config)
+          .build();
+    }
+    LogRotation rotation = logs.rotation();
+    if (rotation == null) {
+      return FileAppender.newBuilder()
+          .setFileName(output)
+          .setName(name)
+          .setLayout(layout)
+          .setConfiguration(config)
+          .build();
+    }
+    return rotating(config, Path.of(output).toAbsolutePath(), rotation)
+        .setName(name)
+        .setLayout(layout)
+        .setConfiguration(config)
+        .build();
+  }
+
+  /** Names old files as etcd does: {@code etcd-2026-01-31T10-20-30.000.log} for etcd.log. */
+  private static RollingFileAppender.Builder<?> rotating(
+      Configuration config, Path file, LogRotation rotation) {
+    String fileName = file.getFileName().toString();
+    int dot = fileName.lastIndexOf('.');
+    String stem = dot > 0 ? fileName.substring(0, dot) : fileName;
+    String extension = dot > 0 ? fileName.substring(dot) : "";
+    String ending = extension + (rotation.compress() ? ".gz" : "");
+    String zone = rotation.localTime() ? "" : "{UTC}";
+    Path directory = Check.present(file.getParent(), "an absolute path of a file");
+    return RollingFileAppender.newBuilder()
+        .setFileName(file.toString())
+        .setFilePattern(directory.resolve(stem) + "-%d{yyyy-MM-dd'T'HH-mm-ss.SSS}" + zone + ending)
+        .setPolicy(SizeBasedTriggeringPolicy.createPolicy(rotation.maxMegabytes() + " MB"))
+        .setStrategy(
+            DefaultRolloverStrategy.newBuilder()
+                .setCustomActions(deletion(config, directory, stem, rotation))
+                .setConfig(config)
+                .build());
+  }
+
+  /** Returns the action that deletes old files; none if all are kept. */
+  private static Action[] deletion(
+      Configuration config, Path directory, String stem, LogRotation rotation) {
+    List<PathCondition> reasons = new ArrayList<>();
+    if (rotation.maxAgeDays() > 0) {
+      reasons.add(
+          IfLastModified.newBuilder().setAge(Duration.ofDays(rotation.maxAgeDays())).build());
+    }
+    if (rotation.maxBackups() > 0) {
+      reasons.add(IfAccumulatedFileCount.createFileCountCondition(rotation.maxBackups()));
+    }
+    if (reasons.isEmpty()) {
+      return new Action[0];
+    }
+    PathCondition[] obsolete = {
+      IfFileName.createNameCondition(
+          null,
+          Pattern.quote(stem) + "-\\d{4}-.*",
+          IfAny.createOrCondition(reasons.toArray(PathCondition[]::new)))
+    };
+    return new Action[] {
+      DeleteAction.createDeleteAction(
+          directory.toString(),
+          /* followLinks= */ false,
+          /* maxDepth= */ 1,
+          /* testMode= */ false,
+          /* sorterParameter= */ null,
+          obsolete,
+          /* scriptCondition= */ null,
+          config)
+    };
+  }
+
+  private static StringLayout layout(Configuration config, boolean json) {
+    return json
+        ? JsonTemplateLayout.newBuilder()
+            .setConfiguration(config)
+            .setEventTemplateUri("classpath:io/mooring/cli/process/log-template.json")
+            .build()
+        : PatternLayout.newBuilder()
+            .setConfiguration(config)
+            .setPattern(PATTERN)
+            .setAlwaysWriteExceptions(false)
+            .build();
+  }
+
+  /**
+   * A configuration whose parts are made by this class. Log4j's own builder would make them by
+   * reflection, which slows every start.
+   */
+  private static final class FixedConfiguration extends AbstractConfiguration {
+
+    FixedConfiguration(Level level) {
+      super(null, ConfigurationSource.NULL_SOURCE);
+      isShutdownHookEnabled = false;
+      getRootLogger().setLevel(level);
+      // No line has the host's name. Log4j would look it up, and a start would wait for DNS.
+      getProperties().put("hostName", "unused");
+    }
+
+    @Override
+    protected void doConfigure() {
+      // There is no document to read.
+    }
+  }
+}

@@ -1,0 +1,242 @@
+package io.mooring.cli.process;
+
+import io.mooring.api.storage.EngineException;
+import io.mooring.base.Check;
+import io.mooring.base.StartException;
+import io.mooring.base.Version;
+import io.mooring.config.NodeConfig;
+import io.mooring.log.LogException;
+import io.mooring.member.Node;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.net.grpc.EtcdApi;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.logging.log4j.core.LoggerContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A member as a process of its own, with banner, log and exit code. After a signal the member stops
+ * cleanly, and the exit code is 0. After a failure that it cannot survive, also one during a stop,
+ * the reason is logged once, and the exit code is 2.
+ */
+public final class MemberProcess {
+
+  /** Name of the logger for the process itself: its settings, its readiness and its exit. */
+  static final String LOGGER = "mooring";
+
+  /** System property that the launcher sets when a person reads what the program prints. */
+  private static final String TERMINAL = "mooring.terminal";
+
+  private final PrintStream terminal;
+  private final LoggerContext logContext;
+  private final Logger log;
+  private final SystemdNotifier systemd = new SystemdNotifier(System.getenv("NOTIFY_SOCKET"));
+  private final AtomicBoolean stopping = new AtomicBoolean();
+  private final AtomicBoolean failed = new AtomicBoolean();
+  private final CountDownLatch started = new CountDownLatch(1);
+  private volatile @Nullable Node node;
+
+  private MemberProcess(PrintStream terminal, LoggerContext logContext) {
+    this.terminal = terminal;
+    this.logContext = logContext;
+    this.log = LoggerFactory.getLogger(LOGGER);
+  }
+
+  /**
+   * Starts the member and returns when it serves; it runs until the process ends.
+   *
+   * @param notes lines for the log, once the settings and the data directory are usable
+   * @throws StartException when the member cannot start
+   */
+  public static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
+    warmUp(MemberFolder.engine(config));
+    new MemberProcess(terminal, Logging.install(config.logs())).start(config, notes);
+  }
+
+  private void start(NodeConfig config, List<String> notes) {
+    try {
+      node =
+          Node.start(
+              config,
+              this::fatal,
+              abort -> {
+                announce(config, notes);
+                Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(abort), "shutdown"));
+              },
+              this::removed);
+    } catch (RuntimeException e) {
+      if (stopping.get()) {
+        log.info("{}", e.getMessage());
+        return; // the hook ends the process
+      }
+      if (!(e instanceof StartException)) {
+        fatal("start", e);
+      }
+      throw e;
+    } finally {
+      started.countDown();
+    }
+    String ready = "ready to serve client requests (" + StartClock.elapsedMs() + " ms)";
+    log.info("{}", ready);
+    Logging.started(logContext);
+    systemd.send(SystemdNotifier.READY);
+    if (!log.isInfoEnabled() || !config.logs().outputs().contains("stderr")) {
+      terminal.println(ready);
+    }
+    HeapGrowth.limit(
+        Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
+  }
+
+  /**
+   * Prints the banner, after all checks: a refused start prints only the line with the error. In a
+   * file or a pipe the banner is a line of the log, for the programs that read it.
+   */
+  private void announce(NodeConfig config, List<String> notes) {
+    String program = "Mooring %s (etcd API %s)".formatted(Version.MOORING, Version.ETCD);
+    Map<String, String> facts = facts(config);
+    if (Boolean.getBoolean(TERMINAL)) {
+      terminal.println(program);
+      facts.forEach((name, value) -> terminal.printf("  %-15s %s%n", name, value));
+    } else {
+      List<String> texts = new ArrayList<>();
+      facts.forEach((name, value) -> texts.add(name + " " + value));
+      log.info("{}: {}", program, String.join("; ", texts));
+    }
+    for (String note : notes) {
+      log.info("{}", note);
+    }
+    // One of them may be about the very variable that has set the level.
+    for (String warning : config.warnings()) {
+      if (log.isWarnEnabled()) {
+        log.warn("{}", warning);
+      } else {
+        terminal.println("mooring: " + warning);
+      }
+    }
+  }
+
+  /** Stops the member. Runs as shutdown hook, after a signal or a removal from the cluster. */
+  private void stop(Runnable abort) {
+    if (!stopping.compareAndSet(false, true)) {
+      return;
+    }
+    log.info("stopping");
+    systemd.send(SystemdNotifier.STOPPING);
+    if (started.getCount() > 0) {
+      abort.run();
+    }
+    awaitStart();
+    Node serving = node;
+    if (serving != null) {
+      try {
+        serving.close();
+      } catch (RuntimeException e) {
+        fatal("stop", e);
+      }
+    }
+    log.info("stopped");
+    logContext.close();
+  }
+
+  /** Waits until the start has succeeded, or has failed and closed everything. */
+  private void awaitStart() {
+    try {
+      started.await();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Ends the process with exit code 0; the shutdown hook closes the node. */
+  private void removed() {
+    log.warn("the member has been permanently removed from the cluster");
+    new Thread(() -> System.exit(0), "removed").start();
+  }
+
+  /**
+   * Ends the process after a defect, a failure of the storage, or corruption. This also happens
+   * during a stop, which would otherwise wait for the failed component for ever.
+   */
+  private void fatal(String where, Throwable cause) {
+    if (failed.compareAndSet(false, true)) {
+      try {
+        FatalReason reason = FatalReason.of(where, cause);
+        if (reason.defect()) {
+          log.error("failure in {}", where, cause);
+        }
+        log.error("the member stops: {}", reason.text());
+        logContext.close();
+      } finally {
+        Runtime.getRuntime().halt(2);
+      }
+    }
+  }
+
+  /** Loads native libraries and the API while the main thread sets up logging: both take long. */
+  private static void warmUp(String engine) {
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                Engines.find().provider(engine).warmUp();
+                Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
+              } catch (RuntimeException | LinkageError e) {
+                // Opening the engine fails in the same way, and reports it.
+              }
+            },
+            "warm-up");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** What the user should recognise in a start, in the order of the lines. */
+  private static Map<String, String> facts(NodeConfig config) {
+    Map<String, String> facts = new LinkedHashMap<>();
+    facts.put("member", config.name());
+    facts.put("storage engine", MemberFolder.engine(config));
+    facts.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
+    facts.put("clients", join(config.urls().listenClient()));
+    facts.put("members", join(config.urls().listenPeer()));
+    return facts;
+  }
+
+  private static String join(List<java.net.URI> urls) {
+    return String.join(", ", urls.stream().map(java.net.URI::toString).toList());
+  }
+
+  /**
+   * Why a member cannot go on, for the last line of its log. The failure that an operator can
+   * repair, such as a full disk, is often the cause of another exception.
+   *
+   * @param text the reason and, if there is one, the remedy
+   * @param defect whether the stack trace is needed to understand the failure
+   */
+  record FatalReason(String text, boolean defect) {
+
+    /**
+     * Returns the reason of a failure.
+     *
+     * @param where the component that has failed
+     */
+    static FatalReason of(String where, Throwable thrown) {
+      for (@Nullable Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+        if (cause instanceof EngineException fault) {
+          return new FatalReason(
+              String.valueOf(fault.getMessage()), fault.kind() != EngineException.Kind.FULL);
+        }
+        if (cause instanceof LogException fault) {
+          return new FatalReason(String.valueOf(fault.getMessage()), fault.getCause() == null);
+        }
+      }
+      return new FatalReason("defect in " + where + ": " + thrown, true);
+    }
+  }
+}

@@ -1,0 +1,234 @@
+package io.mooring.cli.process;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.base.Check;
+import io.mooring.bench.TrainingLoad;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.config.CommandLineParser;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.member.Node;
+import io.mooring.member.datadir.Engines;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Shows the JVM what a member does, so that it can prepare later starts. The launcher runs this
+ * once after each build and keeps what the JVM writes at the end:
+ *
+ * <ul>
+ *   <li>Java 17 writes a class archive. Later starts map it instead of loading the classes one by
+ *       one. For this a member on each engine, which gets a few requests, is enough.
+ *   <li>Java 25 also writes which methods were busy, and how. Later starts compile these methods at
+ *       once and well. For this a cluster of three members serves clients under full load for some
+ *       seconds, so that the code of leaders, followers, watches and leases is all there. Then the
+ *       members start again, for the code that recovers a store.
+ * </ul>
+ */
+public final class StartTraining {
+
+  /** The command that the launcher uses; it is of no use otherwise, and not in the help. */
+  public static final String COMMAND = "rehearse";
+
+  /** The launcher waits for the training, so it must end. */
+  private static final long LIMIT_MS = TimeUnit.SECONDS.toMillis(60);
+
+  private static final int MEMBERS = 3;
+
+  private StartTraining() {}
+
+  /**
+   * Runs the training.
+   *
+   * @param arguments a directory, absent or empty, which the caller deletes afterwards; and how
+   *     many seconds the cluster works under load, 0 without it
+   * @param terminal as for {@link MemberProcess#run}
+   */
+  public static void run(List<String> arguments, PrintStream terminal) {
+    Path directory = Path.of(arguments.get(0));
+    int loadSeconds = arguments.size() > 1 ? Integer.parseInt(arguments.get(1)) : 0;
+    CompletableFuture<Void> limit =
+        CompletableFuture.runAsync(
+            () -> Runtime.getRuntime().halt(1),
+            CompletableFuture.delayedExecutor(LIMIT_MS, TimeUnit.MILLISECONDS));
+    Engines engines = Engines.find();
+    // First of all, or Log4j would configure itself to log nothing. This member idles to the end.
+    NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
+    MemberProcess.run(first, List.of(), terminal);
+    Vertx vertx = Vertx.vertx(VertxLoop.options());
+    for (String engine : engines.names()) {
+      NodeConfig config =
+          config(engines, "--storage-engine=" + engine, "--data-dir=" + directory.resolve(engine));
+      // The second start finds data, and needs other classes.
+      for (int i = 0; i < 2; i++) {
+        try (Node node = start(config)) {
+          sendRequests(vertx, node.clientPorts().get(0));
+        }
+      }
+    }
+    if (loadSeconds > 0) {
+      loadCluster(engines, directory, loadSeconds);
+    }
+    Futures.await(vertx.close(), "closing");
+    limit.cancel(false);
+  }
+
+  private static Node start(NodeConfig config) {
+    return Node.start(config, (where, cause) -> Runtime.getRuntime().halt(2));
+  }
+
+  private static NodeConfig config(Engines engines, String... flags) {
+    String url = "http://127.0.0.1:0";
+    List<String> all =
+        new ArrayList<>(List.of("--listen-client-urls=" + url, "--advertise-client-urls=" + url));
+    all.addAll(List.of(flags));
+    if (all.stream().noneMatch(flag -> flag.startsWith("--listen-peer-urls"))) {
+      all.add("--listen-peer-urls=" + url);
+    }
+    CommandLineParser.Parsed parsed = CommandLineParser.parse(all.toArray(new String[0]));
+    return NodeConfig.read(Settings.resolve(parsed.flags(), Map.of()), engines.names());
+  }
+
+  /** Puts three members under load, and starts them again on the data that they have then. */
+  private static void loadCluster(Engines engines, Path directory, int seconds) {
+    List<String> peers = freeLocalUrls(MEMBERS);
+    String cluster =
+        IntStream.range(0, MEMBERS)
+            .mapToObj(i -> "m" + i + "=" + peers.get(i))
+            .collect(Collectors.joining(","));
+    List<NodeConfig> members =
+        IntStream.range(0, MEMBERS)
+            .mapToObj(
+                i ->
+                    config(
+                        engines,
+                        "--name=m" + i,
+                        "--data-dir=" + directory.resolve("m" + i),
+                        "--listen-peer-urls=" + peers.get(i),
+                        "--initial-advertise-peer-urls=" + peers.get(i),
+                        "--initial-cluster=" + cluster))
+            .toList();
+    runCluster(members, nodes -> runClients(nodes, seconds));
+    runCluster(members, nodes -> {});
+  }
+
+  private static void runCluster(List<NodeConfig> members, Consumer<List<Node>> work) {
+    List<CompletableFuture<Node>> starting =
+        members.stream()
+            .map(config -> CompletableFuture.supplyAsync(() -> start(config), StartTraining::run))
+            .toList();
+    List<Node> nodes = starting.stream().map(CompletableFuture::join).toList();
+    work.accept(nodes);
+    List<CompletableFuture<Void>> closing =
+        nodes.stream()
+            .map(node -> CompletableFuture.runAsync(node::close, StartTraining::run))
+            .toList();
+    closing.forEach(CompletableFuture::join);
+  }
+
+  private static void runClients(List<Node> nodes, int seconds) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1", // the members need the cores
+                "-XX:+UseSerialGC",
+                "-XX:-UsePerfData",
+                "-cp",
+                System.getProperty("java.class.path"),
+                TrainingLoad.class.getName(),
+                Integer.toString(seconds)));
+    nodes.forEach(node -> command.add("http://127.0.0.1:" + node.clientPorts().get(0)));
+    try {
+      int status = new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue();
+      Check.that(status == 0, "the clients of the training have failed", status);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start the clients of the training", e);
+    }
+  }
+
+  /** Runs a task on a thread of its own: members wait for each other when they start and stop. */
+  private static void run(Runnable task) {
+    new Thread(task, "training").start();
+  }
+
+  private static List<String> freeLocalUrls(int count) {
+    List<ServerSocket> sockets = new ArrayList<>();
+    try {
+      for (int i = 0; i < count; i++) {
+        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+      }
+      List<String> urls =
+          sockets.stream().map(socket -> "http://127.0.0.1:" + socket.getLocalPort()).toList();
+      for (ServerSocket socket : sockets) {
+        socket.close();
+      }
+      return urls;
+    } catch (IOException e) {
+      throw new UncheckedIOException("no free port", e);
+    }
+  }
+
+  private static void sendRequests(Vertx vertx, int port) {
+    ByteString key = ByteString.copyFromUtf8("key");
+    Endpoint member = new Endpoint("127.0.0.1", port, false);
+    try (Connector grpc = new Connector(1, Connector.Credentials.NONE)) {
+      grpc.call(
+          member,
+          "/etcdserverpb.KV/Put",
+          PutRequest.newBuilder().setKey(key).setValue(key).build(),
+          PutResponse.parser());
+      grpc.call(
+          member,
+          "/etcdserverpb.KV/Range",
+          RangeRequest.newBuilder().setKey(key).build(),
+          RangeResponse.parser());
+      grpc.call(
+          member, "/etcdserverpb.KV/Txn", TxnRequest.getDefaultInstance(), TxnResponse.parser());
+      grpc.call(
+          member,
+          "/etcdserverpb.Lease/LeaseGrant",
+          LeaseGrantRequest.newBuilder().setTTL(60).build(),
+          LeaseGrantResponse.parser());
+    } catch (IOException e) {
+      throw new UncheckedIOException("a call of the training has failed", e);
+    }
+    HttpClient http = vertx.createHttpClient();
+    for (String path : new String[] {"/health", "/metrics", "/version"}) {
+      Futures.await(
+          http.request(HttpMethod.GET, port, "127.0.0.1", path)
+              .compose(HttpClientRequest::send)
+              .compose(HttpClientResponse::body),
+          path);
+    }
+    Futures.await(http.close(), "closing");
+  }
+}

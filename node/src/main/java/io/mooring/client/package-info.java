@@ -1,8 +1,0 @@
-/**
- * A client of etcd's API, for this program's own commands and for the discovery of a new cluster.
- * Its calls block, so no event loop may use it.
- */
-@NullMarked
-package io.mooring.client;
-
-import org.jspecify.annotations.NullMarked;

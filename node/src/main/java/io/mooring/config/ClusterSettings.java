@@ -1,0 +1,186 @@
+package io.mooring.config;
+
+import io.mooring.config.NodeConfig.Cluster;
+import io.mooring.config.NodeConfig.Registry;
+import io.mooring.config.NodeConfig.Srv;
+import io.mooring.config.NodeConfig.Urls;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads where a first start finds the members of its cluster: in a list, in DNS or in a registry.
+ */
+final class ClusterSettings {
+
+  /** etcd's default of initial-cluster. It takes this text for "not set" even if a user sets it. */
+  private static final String DEFAULT_OF_ETCD = "default=http://localhost:2380";
+
+  private final Settings settings;
+  private final String name;
+  private final Path dataDir;
+  private final Setting initialCluster;
+
+  ClusterSettings(Settings settings, String name, Path dataDir) {
+    this.settings = settings;
+    this.name = name;
+    this.dataDir = dataDir;
+    this.initialCluster = settings.get("initial-cluster");
+  }
+
+  /**
+   * Replaces the default of the advertised peer URLs, which is localhost, for a member that listens
+   * on all addresses and has others to meet. etcd advertises the {@link DefaultHost} then.
+   */
+  Urls withAdvertisedPeers(Urls urls) {
+    URI listen = urls.listenPeer().get(0);
+    String given = settings.get("initial-advertise-peer-urls").text();
+    if (!DefaultHost.isWildcard(listen) || !DEFAULT_OF_ETCD.equals("default=" + given)) {
+      return urls;
+    }
+    List<URI> advertised;
+    try {
+      advertised =
+          discovers()
+              ? List.of(DefaultHost.replaceWildcard(listen))
+              : members(urls).getOrDefault(name, urls.advertisePeer());
+    } catch (ConfigException e) {
+      return urls; // read decides whether this ends the start
+    }
+    return new Urls(
+        urls.listenClient(),
+        urls.listenHttp(),
+        urls.advertiseClient(),
+        urls.listenPeer(),
+        advertised,
+        urls.listenMetrics());
+  }
+
+  Cluster read(Urls urls) {
+    Setting state = settings.get("initial-cluster-state");
+    // An empty value is a fault of a template, and "new" is no safe guess for it.
+    if (state.value().isBlank()) {
+      throw state.refuse("must be one of new, existing");
+    }
+    boolean existing = state.oneOf(List.of("new", "existing")).equals("existing");
+    String token = settings.get("initial-cluster-token").value();
+    try {
+      Registry registry = registry();
+      return new Cluster(
+          members(urls), registry == null ? token : registry.token(), existing, srv(), registry);
+    } catch (ConfigException e) {
+      if (!Files.isDirectory(dataDir.resolve("member"))) {
+        throw e;
+      }
+      settings.warn(e.getMessage() + "; ignored, since only a first start needs it");
+      // Without members no cluster can be founded, should the directory turn out to have no data.
+      return new Cluster(Map.of(), token, existing, null, null);
+    }
+  }
+
+  private boolean discovers() {
+    return !settings.get("discovery-srv").text().isEmpty()
+        || !settings.get("discovery-endpoints").list().isEmpty();
+  }
+
+  private boolean listsMembers() {
+    boolean leftAtDefault =
+        initialCluster.text().equals(DEFAULT_OF_ETCD) && (discovers() || !name.equals("default"));
+    return !initialCluster.value().isBlank() && !leftAtDefault;
+  }
+
+  private Map<String, List<URI>> members(Urls urls) {
+    if (!listsMembers()) {
+      return Map.of(name, urls.advertisePeer());
+    }
+    Map<String, List<URI>> members = new LinkedHashMap<>();
+    Set<URI> seen = new HashSet<>();
+    for (String part : initialCluster.value().split(",", -1)) {
+      if (part.isBlank()) {
+        continue; // templates end their lists with a comma
+      }
+      int equals = part.indexOf('=');
+      if (equals < 0) {
+        throw initialCluster.refuse("must be name=url[,name=url...]");
+      }
+      URI url = UrlSettings.url(initialCluster, part.substring(equals + 1).strip());
+      if (!seen.add(url)) {
+        throw initialCluster.refuse("has duplicate url " + url);
+      }
+      String member = part.substring(0, equals).strip();
+      // A member with several URLs has its name several times.
+      members
+          .computeIfAbsent(member.isEmpty() ? "default" : member, n -> new ArrayList<>())
+          .add(url);
+    }
+    members.replaceAll((member, own) -> List.copyOf(own));
+    return Map.copyOf(members);
+  }
+
+  private @Nullable Srv srv() {
+    Setting domain = settings.get("discovery-srv");
+    if (domain.text().isEmpty()) {
+      return null;
+    }
+    if (listsMembers()) {
+      throw domain.refuse("cannot be set together with initial-cluster");
+    }
+    if (!domain.text().matches("[A-Za-z0-9_.-]+")) {
+      throw domain.refuse("must be a domain such as example.com");
+    }
+    return new Srv(domain.text(), settings.get("discovery-srv-name").text());
+  }
+
+  private @Nullable Registry registry() {
+    Setting endpoints = settings.get("discovery-endpoints");
+    Setting token = settings.get("discovery-token");
+    if (endpoints.list().isEmpty() && token.value().isEmpty()) {
+      return null;
+    }
+    if (endpoints.list().isEmpty()) {
+      throw token.refuse("needs discovery-endpoints, too");
+    }
+    if (token.value().isEmpty()) {
+      throw endpoints.refuse("needs discovery-token, too");
+    }
+    if (listsMembers()) {
+      throw endpoints.refuse("cannot be set together with initial-cluster");
+    }
+    if (!settings.get("discovery-srv").text().isEmpty()) {
+      throw endpoints.refuse("cannot be set together with discovery-srv");
+    }
+    if (endpoints.value().contains("@")) {
+      throw endpoints.refuse("must not contain a user: set discovery-user");
+    }
+    Map<String, String> options = new HashMap<>();
+    for (String option :
+        List.of(
+            "endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "user", "password")) {
+      String value = option(settings.get("discovery-" + option));
+      if (!value.isEmpty()) {
+        options.put(option, value);
+      }
+    }
+    return new Registry(
+        token.value(),
+        Map.copyOf(options),
+        settings.get("discovery-request-timeout").durationOrDefaultNs());
+  }
+
+  /** Returns a value in the one spelling that the options of a connection have. */
+  private static String option(Setting setting) {
+    return switch (setting.flag().kind()) {
+      case SWITCH -> Boolean.toString(setting.isTrue());
+      case LIST -> String.join(",", setting.list());
+      default -> setting.value();
+    };
+  }
+}

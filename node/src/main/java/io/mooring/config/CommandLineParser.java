@@ -1,0 +1,117 @@
+package io.mooring.config;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Parses the command line like Go's flag package: {@code --x v}, {@code --x=v}, or both with one
+ * dash. A switch may also have true or false as the next word. There is no library for it because
+ * loading one would take a tenth of the time of a start.
+ */
+public final class CommandLineParser {
+
+  /** Flags of earlier releases of etcd, and those that its builds for code coverage are given. */
+  private static final List<String> IGNORED_PREFIXES = List.of("experimental-", "test.");
+
+  /** What the program does. */
+  public enum Action {
+    START,
+    HELP,
+    VERSION
+  }
+
+  /**
+   * The parsed command line.
+   *
+   * @param action what to do
+   * @param flags values by flag name; the last one wins when a flag is repeated
+   * @param notes flags that were accepted and have no effect
+   */
+  public record Parsed(Action action, Map<String, String> flags, List<String> notes) {}
+
+  private final List<String> words;
+  private final Map<String, String> flags = new LinkedHashMap<>();
+  private final List<String> notes = new ArrayList<>();
+  private Action action = Action.START;
+  private int next;
+
+  private CommandLineParser(List<String> words) {
+    this.words = words;
+  }
+
+  /**
+   * Parses arguments.
+   *
+   * @throws ConfigException for a flag that cannot be parsed (exit code 2) or an extra word (1)
+   */
+  public static Parsed parse(String... args) {
+    CommandLineParser parser = new CommandLineParser(List.of(args));
+    if (args.length > 0 && args[0].equals("start")) {
+      parser.next++;
+    }
+    while (parser.next < args.length) {
+      parser.flag(args[parser.next++]);
+    }
+    return new Parsed(parser.action, parser.flags, parser.notes);
+  }
+
+  private void flag(String word) {
+    // An empty word is what a script makes of an unset variable in quotes.
+    if (word.isEmpty() || (word.equals("--") && next == words.size())) {
+      return;
+    }
+    if (!word.startsWith("-") || word.equals("-") || word.equals("--")) {
+      throw ConfigException.of(
+          "unexpected argument " + ConfigException.quote(word) + "; see mooring --help");
+    }
+    String body = word.substring(word.startsWith("--") ? 2 : 1);
+    int equals = body.indexOf('=');
+    String name = equals < 0 ? body : body.substring(0, equals);
+    Flag flag = FlagCatalogue.instance().find(name);
+    if (flag != null) {
+      flags.put(name, equals < 0 ? value(flag) : body.substring(equals + 1));
+      return;
+    }
+    switch (name) {
+      case "help", "h" -> action = Action.HELP;
+      case "version" -> {
+        boolean off =
+            equals >= 0 && Boolean.FALSE.equals(Spellings.bool(body.substring(equals + 1)));
+        action = off || action == Action.HELP ? action : Action.VERSION;
+      }
+      default -> unknown(name, equals < 0);
+    }
+  }
+
+  /** Returns the value of a flag without "=". */
+  private String value(Flag flag) {
+    if (flag.kind() == Flag.Kind.SWITCH) {
+      return nextIsValue() && Spellings.bool(words.get(next)) != null ? words.get(next++) : "true";
+    }
+    if (flag.kind() == Flag.Kind.OPTIONAL) {
+      return nextIsValue() ? words.get(next++) : "";
+    }
+    if (next == words.size()) {
+      throw ConfigException.usage("flag --" + flag.name() + " needs a value");
+    }
+    return words.get(next++);
+  }
+
+  private void unknown(String name, boolean mayTakeNext) {
+    if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
+      String hint = Nearest.hint(name, FlagCatalogue.instance().names(), "--");
+      throw ConfigException.usage(
+          "unknown flag " + ConfigException.quote("--" + name) + hint + " (see mooring --help)");
+    }
+    notes.add(name + " is accepted and has no effect: not applicable to Mooring");
+    if (mayTakeNext && nextIsValue()) {
+      next++;
+    }
+  }
+
+  private boolean nextIsValue() {
+    return next < words.size() && !words.get(next).startsWith("-");
+  }
+}

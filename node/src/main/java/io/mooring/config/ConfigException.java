@@ -1,0 +1,56 @@
+package io.mooring.config;
+
+/** An invalid setting. The program prints the message, which is a single line, and ends. */
+public final class ConfigException extends RuntimeException {
+
+  private static final long serialVersionUID = 1L;
+
+  private static final int MAX_QUOTED_LENGTH = 120;
+
+  private final int exitCode;
+
+  private ConfigException(String message, int exitCode) {
+    super(message, null, false, false);
+    this.exitCode = exitCode;
+  }
+
+  /** Returns the exception for a value that breaks a rule. Exit code 1. */
+  public static ConfigException rule(String key, String value, String rule) {
+    return new ConfigException(key + ": " + quote(value) + ": " + rule, 1);
+  }
+
+  /** Returns the exception for any other error in the settings. Exit code 1. */
+  public static ConfigException of(String message) {
+    return new ConfigException(message, 1);
+  }
+
+  /** Returns the exception for a command line that cannot be parsed. Exit code 2, as in etcd. */
+  public static ConfigException usage(String message) {
+    return new ConfigException(message, 2);
+  }
+
+  /** The exit code of the process. */
+  public int exitCode() {
+    return exitCode;
+  }
+
+  /**
+   * Quotes a text of the user for a message: control characters are escaped, so that the message
+   * stays on one line, and a very long text is cut.
+   */
+  static String quote(String text) {
+    StringBuilder out = new StringBuilder("\"");
+    int length = Math.min(text.length(), MAX_QUOTED_LENGTH);
+    for (int i = 0; i < length; i++) {
+      char c = text.charAt(i);
+      if (c == '"' || c == '\\') {
+        out.append('\\').append(c);
+      } else if (Character.isISOControl(c)) {
+        out.append(String.format("\\u%04x", (int) c));
+      } else {
+        out.append(c);
+      }
+    }
+    return out.append(text.length() > length ? "...\"" : "\"").toString();
+  }
+}

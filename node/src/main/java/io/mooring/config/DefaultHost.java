@@ -1,0 +1,67 @@
+package io.mooring.config;
+
+import io.mooring.base.MemberUrl;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The address of the network interface with the default route. Like etcd, a member that listens on
+ * all addresses advertises this one unless it is told another.
+ */
+final class DefaultHost {
+
+  private static final Path ROUTES = Path.of("/proc/net/route");
+
+  private DefaultHost() {}
+
+  /** Whether a listen URL stands for all addresses of the machine. */
+  static boolean isWildcard(URI url) {
+    return MemberUrl.socketPath(url) == null
+        && Set.of("0.0.0.0", "::").contains(MemberUrl.host(url));
+  }
+
+  /** Returns the URL at which others probably reach a listen URL. */
+  static URI replaceWildcard(URI url) {
+    return isWildcard(url)
+        ? URI.create(url.getScheme() + "://" + address() + ":" + url.getPort())
+        : url;
+  }
+
+  private static String address() {
+    try {
+      String name = defaultInterface(Files.readAllLines(ROUTES));
+      NetworkInterface found = name == null ? null : NetworkInterface.getByName(name);
+      if (found != null) {
+        for (InetAddress address : Collections.list(found.getInetAddresses())) {
+          if (address instanceof Inet4Address) {
+            return address.getHostAddress();
+          }
+        }
+      }
+    } catch (IOException e) {
+      // Only Linux has the table.
+    }
+    return "localhost";
+  }
+
+  /** Returns the interface of the first default route in Linux's table; null without one. */
+  static @Nullable String defaultInterface(List<String> routes) {
+    for (String route : routes) {
+      // Interface, destination, gateway, flags, references, uses, metric, mask.
+      String[] fields = route.split("\\s+", -1);
+      if (fields.length > 7 && fields[1].equals("00000000") && fields[7].equals("00000000")) {
+        return fields[0];
+      }
+    }
+    return null;
+  }
+}

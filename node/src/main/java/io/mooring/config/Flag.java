@@ -1,0 +1,84 @@
+package io.mooring.config;
+
+import java.util.Locale;
+
+/**
+ * A flag of the server.
+ *
+ * @param name the same as in etcd, if etcd has the flag
+ * @param kind form of the value
+ * @param defaultValue value when nothing sets the flag; empty for "not set"
+ * @param group heading in the help
+ * @param treatment what this version does with the flag
+ * @param help one line in lower case
+ */
+public record Flag(
+    String name, Kind kind, String defaultValue, Group group, Treatment treatment, String help) {
+
+  /** Forms of values. */
+  public enum Kind {
+    TEXT("text"),
+    NUMBER("n"),
+    BYTES("bytes"),
+    MILLISECONDS("ms"),
+    SWITCH("true|false"),
+    DURATION("duration"),
+    LIST("a,b"),
+    URLS("urls"),
+    FILE("file"),
+    /** Any value or none, for a flag that is ignored. */
+    OPTIONAL("[text]");
+
+    private final String label;
+
+    Kind(String label) {
+      this.label = label;
+    }
+
+    /** Stands for the value in the help. */
+    public String label() {
+      return label;
+    }
+  }
+
+  /** Headings of the help, in its order. */
+  public enum Group {
+    MEMBER("Member"),
+    STORAGE("Storage"),
+    CLUSTER("Cluster"),
+    LIMITS("Limits"),
+    COMPACTION("Compaction"),
+    LOGGING("Logging and metrics"),
+    SECURITY("Security"),
+    OTHER("Other");
+
+    private final String title;
+
+    Group(String title) {
+      this.title = title;
+    }
+
+    /** The heading. */
+    public String title() {
+      return title;
+    }
+  }
+
+  /** What this version does with a flag. */
+  public enum Treatment {
+    /** The flag has the same effect as in etcd. */
+    HONOURED,
+    /** The flag is accepted without effect, and a line in the log says so. */
+    NOTED
+  }
+
+  /** Whether the value must not appear in messages. */
+  boolean isSecret() {
+    return name.equals("discovery-password") || name.equals("discovery-token");
+  }
+
+  /** Returns the name of the environment variable, for a prefix such as {@code ETCD_}. */
+  public String variable(String prefix) {
+    return prefix + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+}

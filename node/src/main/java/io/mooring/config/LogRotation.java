@@ -1,0 +1,97 @@
+package io.mooring.config;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+
+/**
+ * When a log file is replaced by a new one, and which old ones are kept.
+ *
+ * @param maxMegabytes size at which a file is replaced
+ * @param maxAgeDays older files are deleted; 0 to keep them
+ * @param maxBackups number of old files that are kept; 0 for all
+ * @param localTime whether the names of old files have local time instead of UTC
+ * @param compress whether old files are compressed with gzip
+ */
+public record LogRotation(
+    int maxMegabytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {
+
+  static final String DEFAULT =
+      "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\":"
+          + " false}";
+
+  private static final int MAX_NUMBER = 1_000_000;
+
+  private static final Set<String> KEYS =
+      Set.of("maxsize", "maxage", "maxbackups", "localtime", "compress");
+
+  /** Reads the flags; returns null when rotation is off. */
+  static @Nullable LogRotation read(Settings settings, List<String> outputs) {
+    Setting on = settings.get("enable-log-rotation");
+    if (!on.isTrue()) {
+      return null;
+    }
+    if (Set.of("stderr", "stdout").containsAll(outputs)) {
+      on.warn("has no effect without a file in log-outputs");
+      return null;
+    }
+    Setting setting = settings.get("log-rotation-config-json");
+    Map<String, Node> json = parse(setting);
+    for (String key : json.keySet()) {
+      if (!KEYS.contains(key)) {
+        String hint = Nearest.hint(key, KEYS, "");
+        setting.warn("unknown key " + ConfigException.quote(key) + " is ignored" + hint);
+      }
+    }
+    int megabytes = number(setting, json, "maxsize");
+    return new LogRotation(
+        megabytes == 0 ? 100 : megabytes,
+        number(setting, json, "maxage"),
+        number(setting, json, "maxbackups"),
+        isTrue(setting, json, "localtime"),
+        isTrue(setting, json, "compress"));
+  }
+
+  /** Parses JSON as YAML, which contains it. A parser of Vert.x would create loggers too early. */
+  private static Map<String, Node> parse(Setting setting) {
+    try {
+      if (YamlDocument.parse(setting.text()) instanceof MappingNode mapping) {
+        return YamlDocument.entries(
+            mapping, key -> setting.warn("a key is repeated; the last wins"));
+      }
+    } catch (YAMLException e) {
+      // The message below says what is expected.
+    }
+    throw setting.refuse("must be a JSON object such as " + DEFAULT);
+  }
+
+  /** A negative number means the same as 0, and one above {@link #MAX_NUMBER} is never reached. */
+  private static int number(Setting setting, Map<String, Node> json, String key) {
+    Long number = Spellings.wholeNumber(text(json, key));
+    if (number == null) {
+      throw setting.refuse(key + " must be a whole number");
+    }
+    return (int) Math.max(0, Math.min(number, MAX_NUMBER));
+  }
+
+  private static boolean isTrue(Setting setting, Map<String, Node> json, String key) {
+    Boolean on = Spellings.bool(text(json, key));
+    if (on == null) {
+      throw setting.refuse(key + " must be true or false");
+    }
+    return on;
+  }
+
+  /** Returns "0", which is false as well, for a key without a value. */
+  private static String text(Map<String, Node> json, String key) {
+    Node node = json.get(key);
+    return node == null || YamlDocument.isNull(node)
+        ? "0"
+        : Objects.requireNonNullElse(YamlDocument.scalar(node), "");
+  }
+}

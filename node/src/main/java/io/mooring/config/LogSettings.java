@@ -1,0 +1,79 @@
+package io.mooring.config;
+
+import io.mooring.config.NodeConfig.Logs;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Locale;
+
+/** Reads the settings for the log and for metrics. */
+final class LogSettings {
+
+  private static final List<String> LEVELS =
+      List.of("debug", "info", "warn", "warning", "error", "dpanic", "panic", "fatal");
+
+  private LogSettings() {}
+
+  static Logs read(Settings settings) {
+    settings.get("logger").oneOf(List.of("zap"));
+    List<String> outputs = outputs(settings.get("log-outputs"));
+    return new Logs(
+        level(settings.get("log-level")),
+        settings.get("log-format").oneOf(List.of("json", "console")).equals("json"),
+        outputs,
+        isExtensive(settings.get("metrics")),
+        new Logs.Slow(
+            settings.get("warning-unary-request-duration").durationOrDefaultNs(),
+            settings.get("warning-apply-duration").durationOrDefaultNs()),
+        LogRotation.read(settings, outputs));
+  }
+
+  private static String level(Setting setting) {
+    String level = setting.oneOf(LEVELS);
+    return switch (level) {
+      case "warning" -> "WARN";
+      // Log4j has a single level above ERROR, where zap has three.
+      case "dpanic", "panic" -> "FATAL";
+      default -> level.toUpperCase(Locale.ROOT);
+    };
+  }
+
+  private static boolean isExtensive(Setting setting) {
+    boolean extensive = setting.text().equalsIgnoreCase("extensive");
+    if (!extensive && !setting.text().equalsIgnoreCase("basic")) {
+      setting.warn("is neither basic nor extensive; using basic");
+    }
+    return extensive;
+  }
+
+  private static List<String> outputs(Setting setting) {
+    List<String> outputs =
+        setting.list().stream().map(text -> output(setting, text)).distinct().toList();
+    return outputs.isEmpty() ? List.of("stderr") : outputs;
+  }
+
+  private static String output(Setting setting, String text) {
+    String place = text.startsWith("file:") ? pathOfUrl(setting, text) : text;
+    return switch (place) {
+      // systemd writes the standard error of a service to its journal.
+      case "default", "systemd/journal" -> "stderr";
+      // Under systemd these are sockets, which cannot be opened as files.
+      case "/dev/stderr" -> "stderr";
+      case "/dev/stdout" -> "stdout";
+      default -> place;
+    };
+  }
+
+  private static String pathOfUrl(Setting setting, String text) {
+    try {
+      URI url = new URI(text);
+      boolean local = url.getAuthority() == null || url.getAuthority().equals("localhost");
+      if (local && url.getPath() != null && !url.getPath().isEmpty()) {
+        return url.getPath();
+      }
+    } catch (URISyntaxException e) {
+      // The message below says what is expected.
+    }
+    throw setting.refuse("the URL of a file must be like file:///var/log/mooring.log");
+  }
+}

@@ -1,0 +1,149 @@
+package io.mooring.config;
+
+import io.mooring.config.Flag.Treatment;
+import io.mooring.config.Setting.Source;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of all layers together. A flag on the command line wins over the environment, the
+ * environment over the file, and the file over the default. A value that loses is noted.
+ */
+public final class Settings {
+
+  /** Prefixes of environment variables; the first one wins. */
+  static final List<String> PREFIXES = List.of("MOORING_", "ETCD_");
+
+  /** Variables with the same prefix that the launcher script reads. */
+  private static final List<String> LAUNCHER_VARIABLES = List.of("MOORING_JAVA_OPTS");
+
+  private final Map<String, Setting> byName = new LinkedHashMap<>();
+  private final List<String> notes = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+  private final @Nullable String systemCaFile;
+
+  private Settings(@Nullable String systemCaFile) {
+    this.systemCaFile = systemCaFile;
+  }
+
+  /**
+   * Resolves all layers.
+   *
+   * @param flags values from the command line, by flag name
+   * @param environment the process environment
+   * @throws ConfigException when the file cannot be read, or a key or value is not acceptable
+   */
+  public static Settings resolve(Map<String, String> flags, Map<String, String> environment) {
+    Settings settings = new Settings(environment.get("SSL_CERT_FILE"));
+    flags.forEach((name, value) -> settings.put(name, value, Source.FLAG, "flag --" + name));
+    settings.addEnvironment(environment);
+    Path file = settings.configFile();
+    if (file != null) {
+      ConfigFile.read(file, settings.notes::add, settings::warn)
+          .forEach((name, value) -> settings.put(name, value, Source.FILE, file.toString()));
+    }
+    settings.checkTreatment();
+    return settings;
+  }
+
+  /** The configuration file; null without one. */
+  public @Nullable Path configFile() {
+    Setting file = get("config-file");
+    return file.path(file.value());
+  }
+
+  /** The file that replaces the CAs of the machine, as it does for Go; null without one. */
+  @Nullable String systemCaFile() {
+    return systemCaFile;
+  }
+
+  /** Returns the effective setting of a flag. */
+  public Setting get(String name) {
+    Setting setting = byName.get(name);
+    if (setting != null) {
+      return setting;
+    }
+    Flag flag = FlagCatalogue.instance().find(name);
+    if (flag == null) {
+      throw new IllegalArgumentException("no flag " + name);
+    }
+    return new Setting(flag, flag.defaultValue(), Source.DEFAULT, "default", this::warn);
+  }
+
+  /** Returns whether a layer sets the flag, even to its default. */
+  boolean isSet(String name) {
+    return byName.containsKey(name);
+  }
+
+  /** Notes for the log: values that have lost, flags without effect, unknown variables. */
+  public List<String> notes() {
+    return List.copyOf(notes);
+  }
+
+  /** Reports that the member starts, but not quite as the settings say. */
+  void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  /** The warnings about the settings that have been read. */
+  List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  private void addEnvironment(Map<String, String> environment) {
+    Map<String, String> sorted = new TreeMap<>(environment);
+    for (String prefix : PREFIXES) {
+      for (Flag flag : FlagCatalogue.instance().all()) {
+        String variable = flag.variable(prefix);
+        String value = sorted.remove(variable);
+        if (value != null && !value.isEmpty()) {
+          put(flag.name(), value, Source.ENVIRONMENT, "environment " + variable);
+        }
+      }
+    }
+    // Unknown variables are no error: Kubernetes sets ETCD_PORT when there is a service "etcd".
+    for (String variable : sorted.keySet()) {
+      if (PREFIXES.stream().anyMatch(variable::startsWith)
+          && !LAUNCHER_VARIABLES.contains(variable)) {
+        notes.add("unknown environment variable " + variable + " is ignored");
+      }
+    }
+  }
+
+  private void put(String name, String value, Source source, String origin) {
+    Flag flag = FlagCatalogue.instance().find(name);
+    if (flag == null) {
+      throw new IllegalArgumentException("no flag " + name);
+    }
+    Setting setting = new Setting(flag, value, source, origin, this::warn);
+    @Nullable Setting winner = byName.putIfAbsent(name, setting);
+    if (winner == null) {
+      return;
+    }
+    if (winner.source() == source && !winner.value().equals(value)) {
+      // An image or a unit file may set the MOORING_ variable without the user's knowledge.
+      setting.warn(
+          "is ignored: " + winner.origin() + " sets " + ConfigException.quote(winner.printable()));
+    } else {
+      notes.add(origin + " is shadowed by " + winner.origin() + " for " + name);
+    }
+  }
+
+  /** Refuses or notes settings that have no effect in this version. */
+  private void checkTreatment() {
+    for (Setting setting : byName.values()) {
+      Flag flag = setting.flag();
+      setting.checkForm();
+      if (flag.treatment() == Treatment.NOTED) {
+        notes.add(flag.name() + " is accepted and has no effect: " + flag.help());
+      }
+    }
+  }
+}

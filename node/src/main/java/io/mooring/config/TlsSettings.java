@@ -1,0 +1,298 @@
+package io.mooring.config;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.net.tls.PemFile;
+import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.tls.TlsConfig.KeyFiles;
+import io.mooring.net.tls.TlsConfig.Protocols;
+import io.mooring.net.tls.TlsConfig.SelfSigned;
+import io.mooring.net.tls.TlsConfig.Trust;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS of a member. As in etcd, it has two sides, whose flags differ by the prefix {@code peer-}.
+ * The files themselves are read when the member starts.
+ *
+ * @param clients for client URLs and metrics URLs
+ * @param peers for peer URLs and for connections to other members
+ */
+public record TlsSettings(TlsConfig clients, TlsConfig peers) {
+
+  private static final int MAX_YEARS = 100;
+
+  /** Where Linux distributions and BSD keep the CAs that the machine trusts. */
+  private static final List<String> SYSTEM_CA_FILES =
+      List.of(
+          "/etc/ssl/certs/ca-certificates.crt",
+          "/etc/pki/tls/certs/ca-bundle.crt",
+          "/etc/ssl/ca-bundle.pem",
+          "/etc/ssl/cert.pem");
+
+  /** Names of etcd that Java does not know. */
+  private static final Map<String, String> SHORT_SUITES =
+      Map.of(
+          "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305",
+              "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
+
+  /** Suites of Go without forward secrecy or without AEAD. They are used only if they are named. */
+  private static final List<String> OLDER_SUITES =
+      List.of(
+          "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
+          "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
+          "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256",
+          "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
+          "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA",
+          "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
+          "TLS_RSA_WITH_AES_128_GCM_SHA256",
+          "TLS_RSA_WITH_AES_256_GCM_SHA384",
+          "TLS_RSA_WITH_AES_128_CBC_SHA",
+          "TLS_RSA_WITH_AES_256_CBC_SHA",
+          "TLS_RSA_WITH_AES_128_CBC_SHA256");
+
+  /** Suites of Go that Java has disabled. */
+  private static final List<String> BROKEN_SUITES =
+      List.of(
+          "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
+          "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+          "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
+          "TLS_RSA_WITH_RC4_128_SHA",
+          "TLS_RSA_WITH_3DES_EDE_CBC_SHA");
+
+  static TlsSettings read(Settings settings, Path dataDir, NodeConfig.Urls urls) {
+    Protocols protocols = protocols(settings);
+    Side clients = new Side(settings, "", "client-");
+    Side peers = new Side(settings, "peer-", "peer-");
+    boolean secureClients =
+        Stream.of(urls.listenClient(), urls.listenHttp(), urls.listenMetrics())
+            .flatMap(List::stream)
+            .anyMatch(MemberUrl::isSecure);
+    TlsSettings tls =
+        new TlsSettings(
+            secureClients
+                ? clients.read(
+                    protocols,
+                    dataDir.resolve("fixtures/client"),
+                    hosts(urls.listenClient(), urls.listenHttp(), urls.advertiseClient()))
+                : withoutClientTls(settings),
+            peers.read(
+                protocols,
+                dataDir.resolve("fixtures/peer"),
+                hosts(urls.listenPeer(), urls.advertisePeer())));
+    clients.checkUrls("listen-client-urls", urls.listenClient(), tls.clients);
+    clients.checkUrls("listen-client-http-urls", urls.listenHttp(), tls.clients);
+    clients.checkUrls("listen-metrics-urls", urls.listenMetrics(), tls.clients);
+    peers.checkUrls("listen-peer-urls", urls.listenPeer(), tls.peers);
+    return tls;
+  }
+
+  /** Like etcd, a member does not open files that no URL needs: templates name them regardless. */
+  private static TlsConfig withoutClientTls(Settings settings) {
+    for (String name :
+        List.of(
+            "cert-file",
+            "key-file",
+            "auto-tls",
+            "trusted-ca-file",
+            "client-cert-auth",
+            "client-cert-file",
+            "client-key-file",
+            "client-crl-file",
+            "client-cert-allowed-cn",
+            "client-cert-allowed-hostname")) {
+      ignore(settings.get(name), "no client URL has TLS");
+    }
+    return TlsConfig.NONE;
+  }
+
+  /** Warns of a setting that is on or has a value. */
+  private static void ignore(Setting setting, String reason) {
+    if (setting.flag().kind() == Flag.Kind.SWITCH ? setting.isTrue() : !setting.text().isEmpty()) {
+      setting.warn("has no effect: " + reason);
+    }
+  }
+
+  @SafeVarargs
+  private static List<String> hosts(List<URI>... urls) {
+    return Stream.of(urls)
+        .flatMap(List::stream)
+        // Clients take localhost for the name of a Unix socket.
+        .map(url -> MemberUrl.socketPath(url) == null ? MemberUrl.host(url) : "localhost")
+        .distinct()
+        .toList();
+  }
+
+  private static Protocols protocols(Settings settings) {
+    Setting min = settings.get("tls-min-version");
+    Setting max = settings.get("tls-max-version");
+    boolean without12 = version(min).equals("1.3");
+    boolean without13 = version(max).equals("1.2");
+    if (without12 && without13) {
+      throw min.refuse("must not be greater than tls-max-version (" + max.value() + ")");
+    }
+    Setting suites = settings.get("cipher-suites");
+    if (without12 && !suites.list().isEmpty()) {
+      throw suites.refuse("cannot be set when TLS1.3 is the only version: its suites are fixed");
+    }
+    List<String> versions =
+        Protocols.VERSIONS.stream()
+            .filter(version -> !(version.equals("TLSv1.2") ? without12 : without13))
+            .toList();
+    return new Protocols(versions, Protocols.join(Protocols.SUITES_OF_TLS13, suites(suites)));
+  }
+
+  /** Returns 1.2, 1.3, or nothing for a setting without a value. */
+  private static String version(Setting setting) {
+    if (!setting.text().matches("(?i)(TLSv?1\\.[23])?")) {
+      throw setting.refuse("must be one of TLS1.2, TLS1.3");
+    }
+    return setting.text().replaceAll("[^0-9.]", "");
+  }
+
+  private static List<String> suites(Setting setting) {
+    if (setting.list().isEmpty()) {
+      return Protocols.SUITES_OF_TLS12;
+    }
+    List<String> strong = new ArrayList<>();
+    List<String> older = new ArrayList<>();
+    for (String part : setting.list()) {
+      String name = part.toUpperCase(Locale.ROOT);
+      String suite = SHORT_SUITES.getOrDefault(name, name);
+      if (Protocols.SUITES_OF_TLS12.contains(suite)) {
+        strong.add(suite);
+      } else if (OLDER_SUITES.contains(suite)) {
+        setting.warn(suite + " is weak; it is the last choice, if the JVM permits it");
+        older.add(suite);
+      } else if (BROKEN_SUITES.contains(suite)) {
+        setting.warn(suite + " is broken, and is left out");
+      } else if (!Protocols.SUITES_OF_TLS13.contains(suite)) {
+        throw setting.refuse(
+            ConfigException.quote(part)
+                + " is unknown; strong suites are "
+                + String.join(", ", Protocols.SUITES_OF_TLS12));
+      }
+    }
+    return Protocols.join(strong, older);
+  }
+
+  /**
+   * The flags of one side.
+   *
+   * @param prefix of flags such as {@code cert-file}
+   * @param party prefix of the flags about certificates of others, such as {@code crl-file}
+   */
+  private record Side(Settings settings, String prefix, String party) {
+
+    TlsConfig read(Protocols protocols, Path fixtures, List<String> hosts) {
+      KeyFiles listener = pair(prefix + "cert-file", prefix + "key-file");
+      boolean selfSigned = listener == null && settings.get(prefix + "auto-tls").isTrue();
+      return new TlsConfig(
+          listener,
+          selfSigned ? new SelfSigned(fixtures, hosts, years()) : null,
+          connection(listener != null || selfSigned),
+          trust(listener != null, selfSigned),
+          protocols);
+    }
+
+    private int years() {
+      return (int) Math.max(1, settings.get("self-signed-cert-validity").capped(0, MAX_YEARS));
+    }
+
+    /** The client side makes no connections. Its files are checked, as in etcd. */
+    private @Nullable KeyFiles connection(boolean hasCertificate) {
+      Setting certificate = settings.get(prefix + "client-cert-file");
+      Setting key = settings.get(prefix + "client-key-file");
+      if (!hasCertificate && certificate.value().isEmpty() != key.value().isEmpty()) {
+        ignore(certificate, "it needs " + key.flag().name());
+        ignore(key, "it needs " + certificate.flag().name());
+        return null;
+      }
+      return pair(certificate.flag().name(), key.flag().name());
+    }
+
+    private Trust trust(boolean hasKeyFiles, boolean selfSigned) {
+      Setting clientAuth = settings.get(prefix + "client-cert-auth");
+      Setting names = settings.get(party + "cert-allowed-cn");
+      Setting hosts = settings.get(party + "cert-allowed-hostname");
+      Setting revoked = settings.get(party + "crl-file");
+      Setting caFile = settings.get(prefix + "trusted-ca-file");
+      PemFile authorities = file(caFile);
+      if (authorities == null && hasKeyFiles && clientAuth.isTrue()) {
+        authorities = systemCas(clientAuth);
+      }
+      if (authorities == null) {
+        for (Setting idle : List.of(clientAuth, names, hosts, revoked)) {
+          ignore(idle, "without " + caFile.flag().name() + " no certificate is demanded");
+        }
+        return TlsConfig.NONE.trust();
+      }
+      if (selfSigned) {
+        caFile.warn(
+            "unlike in etcd, certificates of this CA are demanded despite " + prefix + "auto-tls");
+      }
+      if (hasKeyFiles && !names.list().isEmpty() && !hosts.list().isEmpty()) {
+        throw names.refuse("cannot be combined with " + hosts.flag().name());
+      }
+      return new Trust(
+          authorities,
+          file(revoked),
+          names.list(),
+          hosts.list(),
+          clientAuth.isTrue() && party.equals("client-"));
+    }
+
+    /** Returns the CAs that etcd uses when it must demand certificates and is given no CA. */
+    private PemFile systemCas(Setting clientAuth) {
+      String flag = prefix + "trusted-ca-file";
+      Path bundle =
+          Stream.concat(Stream.ofNullable(settings.systemCaFile()), SYSTEM_CA_FILES.stream())
+              .map(Path::of)
+              .filter(Files::isRegularFile)
+              .findFirst()
+              .orElseThrow(() -> clientAuth.refuse("needs " + flag));
+      clientAuth.warn(
+          "without " + flag + ", certificates of every CA in " + bundle + " are accepted");
+      return new PemFile(flag, bundle);
+    }
+
+    private @Nullable KeyFiles pair(String certificateFlag, String keyFlag) {
+      Setting certificate = settings.get(certificateFlag);
+      Setting key = settings.get(keyFlag);
+      PemFile certificateFile = file(certificate);
+      PemFile keyFile = file(key);
+      if (certificateFile == null && keyFile == null) {
+        return null;
+      }
+      if (certificateFile == null) {
+        throw certificate.refuse("must be set together with " + keyFlag);
+      }
+      if (keyFile == null) {
+        throw key.refuse("must be set together with " + certificateFlag);
+      }
+      return new KeyFiles(certificateFile, keyFile);
+    }
+
+    private void checkUrls(String flag, List<URI> urls, TlsConfig tls) {
+      if (!tls.hasCertificate() && urls.stream().anyMatch(MemberUrl::isSecure)) {
+        throw settings
+            .get(flag)
+            .refuse(
+                "https needs %scert-file and %skey-file, or %sauto-tls"
+                    .formatted(prefix, prefix, prefix));
+      }
+    }
+
+    private static @Nullable PemFile file(Setting setting) {
+      Path path = setting.path(setting.value());
+      return path == null ? null : new PemFile(setting.flag().name(), path);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.mooring.config;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.config.NodeConfig.Urls;
+import io.mooring.config.Setting.Source;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads the URLs on which a member listens, and those that it advertises. */
+final class UrlSettings {
+
+  /** Scheme, user, host with port, and a query or fragment, of a URL without a path. */
+  private static final Pattern WEB_URL =
+      Pattern.compile("(?i)(https?)://([^/?#]*@)?([^/?#@]*)/?([?#].*)?");
+
+  private UrlSettings() {}
+
+  static Urls read(Settings settings) {
+    List<URI> listenClient = listenUrls(settings.get("listen-client-urls"));
+    return new Urls(
+        listenClient,
+        listenUrls(settings.get("listen-client-http-urls")),
+        advertiseClient(settings, listenClient),
+        listenUrls(settings.get("listen-peer-urls")),
+        urls(settings.get("initial-advertise-peer-urls")),
+        listenUrls(settings.get("listen-metrics-urls")));
+  }
+
+  private static List<URI> advertiseClient(Settings settings, List<URI> listening) {
+    Setting advertise = settings.get("advertise-client-urls");
+    Source listenSource = settings.get("listen-client-urls").source();
+    if (advertise.source() == Source.DEFAULT && listenSource != Source.DEFAULT) {
+      // etcd demands the setting beside a flag or a variable, but not in a file.
+      if (listenSource != Source.FILE) {
+        throw ConfigException.of(
+            "--advertise-client-urls is required when --listen-client-urls is set explicitly");
+      }
+      List<URI> guessed = reachable(listening);
+      settings.warn("advertise-client-urls is not set; advertising " + guessed);
+      return guessed;
+    }
+    Set<URI> urls = new LinkedHashSet<>();
+    for (String text : texts(advertise)) {
+      try {
+        urls.add(url(advertise, text));
+      } catch (ConfigException e) {
+        // Few clients use these URLs, so one such as http://$(POD_IP):2379 goes unnoticed in etcd.
+        if (!text.matches("https?://[^/]+:[0-9]*|unixs?:.*")) {
+          throw e;
+        }
+        advertise.warn("a URL to which no client can connect is not advertised");
+      }
+    }
+    return urls.isEmpty() ? reachable(listening) : List.copyOf(urls);
+  }
+
+  private static List<URI> reachable(List<URI> listening) {
+    return listening.stream().map(DefaultHost::replaceWildcard).distinct().toList();
+  }
+
+  /** Reads URLs to listen on. As in etcd, a host is an IP address or localhost. */
+  private static List<URI> listenUrls(Setting setting) {
+    List<URI> urls = urls(setting);
+    for (URI url : urls) {
+      if (MemberUrl.socketPath(url) == null
+          && !MemberUrl.host(url).equals("localhost")
+          && !MemberUrl.hasIpAddress(url)) {
+        throw setting.refuse("host must be an IP address or localhost");
+      }
+    }
+    return urls;
+  }
+
+  /** Reads a list of URLs with any host. */
+  private static List<URI> urls(Setting setting) {
+    return texts(setting).stream().map(text -> url(setting, text)).distinct().toList();
+  }
+
+  /** As in etcd, an empty list stands for the default. */
+  private static List<String> texts(Setting setting) {
+    String fallback = setting.flag().defaultValue();
+    return setting.list().isEmpty() && !fallback.isEmpty() ? List.of(fallback) : setting.list();
+  }
+
+  /** Reads a URL that is a part of a setting. */
+  static URI url(Setting setting, String text) {
+    URI url;
+    try {
+      url = new URI(origin(setting, text));
+    } catch (URISyntaxException e) {
+      throw setting.refuse("must be a list of URLs like http://127.0.0.1:2379");
+    }
+    String fault = MemberUrl.fault(url);
+    if (fault != null) {
+      throw setting.refuse(fault);
+    }
+    return url;
+  }
+
+  /**
+   * Returns scheme, host and port of an {@code http} or {@code https} URL without a path, and any
+   * other text as it is. etcd accepts a user, a query and a fragment, and ignores them.
+   */
+  static String origin(Setting setting, String text) {
+    Matcher parts = WEB_URL.matcher(text);
+    if (!parts.matches()) {
+      return text;
+    }
+    if (parts.group(2) != null || parts.group(4) != null) {
+      setting.warn("all but the scheme, host and port of a URL is ignored");
+    }
+    return parts.group(1).toLowerCase(Locale.ROOT) + "://" + parts.group(3);
+  }
+}

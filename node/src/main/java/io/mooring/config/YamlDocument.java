@@ -1,0 +1,97 @@
+package io.mooring.config;
+
+import java.io.StringReader;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+
+/**
+ * Reads YAML and JSON as etcd does: the case of keys does not matter, and the last of equal keys
+ * wins. It works on the nodes of the parser, so a document creates no Java objects, aliases are not
+ * expanded, and each scalar stays the text that its flag will parse.
+ */
+final class YamlDocument {
+
+  private YamlDocument() {}
+
+  /**
+   * Returns the first document of a text; null if there is none.
+   *
+   * @throws YAMLException if it is malformed
+   */
+  static @Nullable Node parse(String text) {
+    Iterator<Node> documents =
+        new Yaml(new LoaderOptions()).composeAll(new StringReader(withoutTabs(text))).iterator();
+    return documents.hasNext() ? documents.next() : null;
+  }
+
+  /** SnakeYAML refuses the tabs that indent JSON, and those between a key and its value. */
+  private static String withoutTabs(String text) {
+    return text.stripLeading().startsWith("{")
+        ? text.replace('\t', ' ')
+        : text.replaceAll("(?m)^( *+(?:[\\w-]++:|-))[ \t]++", "$1 ");
+  }
+
+  /** Whether a node is null, in any of its spellings. */
+  static boolean isNull(Node node) {
+    return node instanceof ScalarNode && node.getTag().equals(Tag.NULL);
+  }
+
+  /** Returns the text of a scalar, which is empty for null; null for a list or a mapping. */
+  static @Nullable String scalar(Node node) {
+    return node instanceof ScalarNode scalar ? (isNull(node) ? "" : scalar.getValue()) : null;
+  }
+
+  /**
+   * Returns the entries of a mapping by their keys in lower case, with those that {@code <<} merges
+   * into it.
+   *
+   * @param repeated receives each key that the mapping has more than once
+   */
+  static Map<String, Node> entries(MappingNode mapping, Consumer<String> repeated) {
+    return entries(mapping, repeated, Collections.newSetFromMap(new IdentityHashMap<>()));
+  }
+
+  private static Map<String, Node> entries(
+      MappingNode mapping, Consumer<String> repeated, Set<Node> visited) {
+    Map<String, Node> own = new LinkedHashMap<>();
+    Map<String, Node> merged = new LinkedHashMap<>();
+    if (!visited.add(mapping)) {
+      return own;
+    }
+    for (NodeTuple entry : mapping.getValue()) {
+      Node value = entry.getValueNode();
+      if (entry.getKeyNode().getTag().equals(Tag.MERGE)) {
+        for (Node source : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
+          if (source instanceof MappingNode other) {
+            entries(other, repeated, visited).forEach(merged::putIfAbsent);
+          }
+        }
+      } else {
+        String text = scalar(entry.getKeyNode());
+        String key = text == null ? "?" : text.toLowerCase(Locale.ROOT);
+        if (own.put(key, value) != null) {
+          repeated.accept(key);
+        }
+      }
+    }
+    merged.forEach(own::putIfAbsent);
+    return own;
+  }
+}

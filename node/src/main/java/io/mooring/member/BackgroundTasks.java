@@ -1,0 +1,108 @@
+package io.mooring.member;
+
+import io.mooring.background.AutoCompaction;
+import io.mooring.background.ClusterReporter;
+import io.mooring.background.CorruptionCheck;
+import io.mooring.background.DiskSpace;
+import io.mooring.background.PinExpiry;
+import io.mooring.background.RemovalWatch;
+import io.mooring.background.SpaceAlarms;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Loop;
+import io.mooring.lease.GuardSettings;
+import io.mooring.lease.GuardedPrefix;
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.LeaseTiming;
+import io.mooring.lease.LeaseVerticle;
+import io.mooring.lease.LeaseVerticle.Task;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftDriver;
+import io.mooring.read.LeaseKeysReader;
+import io.mooring.read.ReaderPool;
+import io.mooring.read.SpaceQuota;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The periodic tasks of a member, nearly all on the event loop of {@link LeaseVerticle}.
+ *
+ * <pre>
+ *   always          {@link ClusterReporter}   logs which member leads, and changes of members
+ *                   {@link DiskSpace}         watches free space, from a thread that may block
+ *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
+ *                   {@link AutoCompaction}    leader: compacts old revisions
+ *                   {@link CorruptionCheck}   leader: lets the members compare their states
+ *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
+ *                   {@link PinExpiry}         ends reads that keep old revisions for too long
+ *                   {@link RemovalWatch}      notices that the cluster has removed this member
+ * </pre>
+ */
+final class BackgroundTasks {
+
+  private BackgroundTasks() {}
+
+  /**
+   * Builds the tasks.
+   *
+   * @param core a member that has started
+   * @param failedCalls number of client calls that have failed because of the server
+   */
+  static LeaseVerticle.Tasks of(
+      Loop loop, MemberCore core, ReaderPool readers, LongSupplier failedCalls) {
+    RaftDriver raft = core.raft();
+    Consensus guarded = core.guardedRaft(readers);
+    long memberId = core.info().memberId();
+    SpaceQuota quota = core.quota();
+    LeaseTiming timing = LeaseTiming.of(core.config().timing().electionTimeoutNs());
+    ClusterReporter reporter =
+        new ClusterReporter(loop, raft, raft.links(), memberId, core.names(), failedCalls);
+    PinExpiry pins = new PinExpiry(loop, core.storage().pins());
+    CorruptionCheck corruption = new CorruptionCheck(loop, raft, memberId);
+    RemovalWatch removal =
+        new RemovalWatch(
+            loop, raft, memberId, core.config().timing().electionTimeoutNs(), core::removed);
+    SpaceAlarms space =
+        new SpaceAlarms(
+            loop,
+            raft,
+            raft.links(),
+            memberId,
+            quota.bytes(),
+            () -> quota.usedBytes(core.apply().view()),
+            core.disk()::isFull);
+    List<Task> whileServing = new ArrayList<>();
+    whileServing.add(new Task(reporter::serving, reporter::stop));
+    AutoCompaction compaction = compaction(loop, guarded, memberId, core.config().compaction());
+    if (compaction != null) {
+      whileServing.add(new Task(compaction::start, compaction::stop));
+    }
+    whileServing.add(new Task(pins::start, pins::stop));
+    whileServing.add(new Task(corruption::start, corruption::stop));
+    whileServing.add(new Task(removal::start, removal::stop));
+    whileServing.add(new Task(space::start, space::stop));
+    LeaseExpiry leases =
+        new LeaseExpiry(loop, guarded, memberId, timing, core.apply().meter()::expiryNs);
+    List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
+    int guardPercent = core.config().limits().leaseExpiryGuard();
+    if (guardPercent > 0 || !prefixes.isEmpty()) {
+      leases.enableGuard(
+          GuardSettings.of(guardPercent, new LeaseKeysReader(loop, readers, raft::view, prefixes)));
+    }
+    List<Task> always =
+        List.of(
+            new Task(reporter::start, reporter::stop),
+            new Task(core.disk()::start, core.disk()::stop)); // known before the first delete
+    return new LeaseVerticle.Tasks(leases, always, whileServing);
+  }
+
+  private static @Nullable AutoCompaction compaction(
+      Loop loop, Consensus raft, long memberId, NodeConfig.Compaction settings) {
+    return switch (settings.mode()) {
+      case OFF -> null;
+      case PERIODIC -> AutoCompaction.periodic(loop, raft, memberId, settings.retention());
+      case REVISION -> AutoCompaction.byRevision(loop, raft, memberId, settings.retention());
+    };
+  }
+}

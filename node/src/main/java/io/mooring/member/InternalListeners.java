@@ -1,0 +1,114 @@
+package io.mooring.member;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.base.StartException;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.tls.Tls;
+import io.mooring.peer.ResetCodes;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** HTTP listeners that are not for clients: those of the peer URLs and of the metrics URLs. */
+public final class InternalListeners {
+
+  private static final Logger LOG = LoggerFactory.getLogger(InternalListeners.class);
+
+  private static final int MAX_HEADER_BYTES = 16 << 10;
+
+  /**
+   * With the default window of 64 KiB, a round trip of 10 ms would limit a snapshot to 6 MB a
+   * second.
+   */
+  private static final int WINDOW_BYTES = 4 << 20;
+
+  /** Closes connections without traffic; members ping each other far more often. */
+  private static final int IDLE_SECONDS = 120;
+
+  private final List<HttpServer> servers;
+
+  private InternalListeners(List<HttpServer> servers) {
+    this.servers = servers;
+  }
+
+  /**
+   * Listens on every URL.
+   *
+   * @param loop runs the handler
+   * @param tls for URLs with https
+   * @return fails with a {@link StartException} that names a URL which cannot be bound
+   */
+  public static Future<InternalListeners> start(
+      VertxLoop loop, List<URI> urls, Tls tls, Handler<HttpServerRequest> handler) {
+    return start(loop, urls, tls, IDLE_SECONDS, handler);
+  }
+
+  public static Future<InternalListeners> start(
+      VertxLoop loop,
+      List<URI> urls,
+      Tls tls,
+      int idleSeconds,
+      Handler<HttpServerRequest> handler) {
+    List<Future<HttpServer>> listening =
+        urls.stream().map(url -> listen(loop, url, tls, idleSeconds, handler)).toList();
+    return Future.all(listening)
+        .map(all -> new InternalListeners(listening.stream().map(Future::result).toList()));
+  }
+
+  private static Future<HttpServer> listen(
+      VertxLoop loop, URI url, Tls tls, int idleSeconds, Handler<HttpServerRequest> handler) {
+    HttpServerOptions options =
+        new HttpServerOptions()
+            .setMaxHeaderSize(MAX_HEADER_BYTES)
+            .setIdleTimeout(idleSeconds)
+            .setIdleTimeoutUnit(TimeUnit.SECONDS);
+    options.setHttp2ConnectionWindowSize(WINDOW_BYTES);
+    options.getInitialSettings().setInitialWindowSize(WINDOW_BYTES);
+    HttpServer server =
+        loop.context()
+            .owner()
+            .createHttpServer(MemberUrl.isSecure(url) ? tls.secure(options) : options)
+            .connectionHandler(
+                connection -> {
+                  connection.exceptionHandler(
+                      cause -> LOG.debug("connection at {} failed", url, cause));
+                  ResetCodes.install(connection);
+                })
+            .requestHandler(handler);
+    Promise<HttpServer> bound = loop.promise();
+    // A server runs on the context on which listen() is called.
+    loop.context().runOnContext(v -> server.listen(ListenAddresses.of(url)).onComplete(bound));
+    return bound
+        .future()
+        .recover(
+            cause ->
+                Future.failedFuture(
+                    new StartException(url + ": cannot listen: " + cause.getMessage())));
+  }
+
+  /** The bound ports, in the order of the URLs. */
+  List<Integer> ports() {
+    return servers.stream().map(HttpServer::actualPort).toList();
+  }
+
+  public Future<Void> close() {
+    return Future.join(servers.stream().map(HttpServer::close).toList()).mapEmpty();
+  }
+
+  /** Responds like Go's HTTP server to a path that it does not know. */
+  public static void notFound(HttpServerRequest request) {
+    request
+        .response()
+        .setStatusCode(404)
+        .putHeader("Content-Type", "text/plain; charset=utf-8")
+        .end("404 page not found\n");
+  }
+}

@@ -1,0 +1,128 @@
+package io.mooring.member;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig.Urls;
+import io.vertx.core.net.SocketAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Turns listen URLs into addresses, and checks them before the data directory is touched. */
+final class ListenAddresses {
+
+  private ListenAddresses() {}
+
+  /** Returns the address to bind for a listen URL. */
+  static SocketAddress of(URI url) {
+    String path = MemberUrl.socketPath(url);
+    return path == null
+        ? SocketAddress.inetSocketAddress(MemberUrl.port(url), MemberUrl.host(url))
+        : SocketAddress.domainSocketAddress(path);
+  }
+
+  /**
+   * Groups client URLs by their address, in their order: one address may serve both {@code http}
+   * and {@code https}. Each URL with port 0 gets a port of its own.
+   */
+  static List<List<URI>> byAddress(List<URI> urls) {
+    Map<Object, List<URI>> groups = new LinkedHashMap<>();
+    for (URI url : urls) {
+      SocketAddress address = of(url);
+      Object key = address.isInetSocket() && address.port() == 0 ? url : address;
+      groups.computeIfAbsent(key, any -> new ArrayList<>()).add(url);
+    }
+    return List.copyOf(groups.values());
+  }
+
+  private static List<URI> onePerAddress(List<URI> urls) {
+    return byAddress(urls).stream().map(group -> group.get(0)).toList();
+  }
+
+  /**
+   * Checks that every listen address can be bound. If another process binds one of them before this
+   * member does, the start fails later, with the same message.
+   *
+   * @throws StartException names the flag and the address
+   */
+  static void checkFree(Urls urls) {
+    List<ServerSocket> held = new ArrayList<>();
+    try {
+      check("listen-client-urls", onePerAddress(urls.listenClient()), held);
+      check("listen-client-http-urls", onePerAddress(urls.listenHttp()), held);
+      check("listen-peer-urls", urls.listenPeer(), held);
+      check("listen-metrics-urls", urls.listenMetrics(), held);
+    } finally {
+      held.forEach(ListenAddresses::close);
+    }
+  }
+
+  private static void check(String flag, List<URI> urls, List<ServerSocket> held) {
+    for (URI url : urls) {
+      String path = MemberUrl.socketPath(url);
+      try {
+        if (path != null) {
+          clearSocket(Path.of(path));
+          continue;
+        }
+        ServerSocket socket = new ServerSocket();
+        held.add(socket);
+        socket.setReuseAddress(true);
+        InetSocketAddress address = new InetSocketAddress(MemberUrl.host(url), MemberUrl.port(url));
+        if (address.getPort() != 0
+            && held.stream().anyMatch(own -> address.equals(own.getLocalSocketAddress()))) {
+          throw new IOException("another URL has this address");
+        }
+        socket.bind(address);
+      } catch (IOException e) {
+        throw new StartException(flag + ": " + url + ": cannot listen: " + e.getMessage());
+      }
+    }
+  }
+
+  /**
+   * Deletes the file of a Unix socket on which no process listens. A killed member leaves such a
+   * file, and it would prevent this one from listening there.
+   */
+  private static void clearSocket(Path path) throws IOException {
+    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+      return;
+    }
+    // A socket is neither a file nor a directory nor a link.
+    if (!Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+        .isOther()) {
+      throw new IOException("the path exists, and is not a socket");
+    }
+    if (isListening(path)) {
+      throw new IOException("Address already in use");
+    }
+    Files.delete(path);
+  }
+
+  private static boolean isListening(Path path) {
+    try (SocketChannel connection = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
+      return connection.isConnected();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static void close(ServerSocket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      throw new StartException("closing a probe of a port: " + e.getMessage());
+    }
+  }
+}

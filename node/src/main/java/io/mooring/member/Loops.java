@@ -1,0 +1,221 @@
+package io.mooring.member;
+
+import io.mooring.apply.Prefetcher;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.ThreadLoop;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.lease.LeaseVerticle;
+import io.mooring.net.http.ClientConnections;
+import io.mooring.net.http.TlsOnPlaintextDetector;
+import io.mooring.net.tls.HandshakeLimit;
+import io.mooring.raft.RaftVerticle;
+import io.mooring.snapshot.SnapshotService;
+import io.vertx.core.Deployable;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.transport.Transport;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The threads of one member.
+ *
+ * <pre>
+ *   event loop    Raft and its messages                   {@link RaftVerticle}
+ *   event loop    peer URLs: requests and snapshots       {@code ClusterNetwork}
+ *   event loop    lease clock and other periodic tasks    {@link LeaseVerticle}
+ *   event loops   clients, one loop for each core         ClientVerticle
+ *   log           writes and syncs the log
+ *   log-files     prepares and deletes segments of the log
+ *   apply         runs the state machine and commits to the engine
+ *   delete        deletes large ranges, while the apply thread goes on
+ *   prefetch      read keys ahead of the apply thread, only while the store is cold
+ *   transfer      prepares snapshots for other members, and loads theirs
+ *   range-reader  read the ranges of those snapshots, only while one is sent
+ *   resolver      look up host names, only while a connection is opened
+ * </pre>
+ *
+ * Tasks on an event loop never block; tasks on the other threads may.
+ */
+public final class Loops {
+
+  /** Vert.x logs a warning when a task occupies an event loop for longer. */
+  private static final long BLOCKED_LOOP_MS = 500;
+
+  private final Vertx vertx;
+  private final ClientConnections connections;
+  private final TlsOnPlaintextDetector tlsOnPlaintext;
+  private final int clientLoops;
+  private final VertxLoop caller;
+  private final VertxLoop peer;
+  private final ThreadLoop log;
+  private final ThreadLoop files;
+  private final ThreadLoop apply;
+  private final ThreadLoop delete;
+  private final ThreadLoop transfer;
+  private final ThreadPoolExecutor prefetch;
+  private final ThreadPoolExecutor rangeReaders;
+
+  private Loops(
+      Vertx vertx,
+      ClientConnections connections,
+      TlsOnPlaintextDetector tlsOnPlaintext,
+      int clientLoops,
+      FatalHandler fatal) {
+    this.vertx = vertx;
+    this.connections = connections;
+    this.tlsOnPlaintext = tlsOnPlaintext;
+    this.clientLoops = clientLoops;
+    this.caller = new VertxLoop(vertx.getOrCreateContext());
+    this.peer = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+    this.log = new ThreadLoop("log", fatal);
+    this.files = new ThreadLoop("log-files", fatal);
+    this.apply = new ThreadLoop("apply", fatal);
+    this.delete = new ThreadLoop("delete", fatal);
+    this.transfer = new ThreadLoop("transfer", fatal);
+    this.prefetch =
+        pool("prefetch", Prefetcher.THREADS, new ArrayBlockingQueue<>(Prefetcher.THREADS), fatal);
+    // Each range has at most one task, which bounds the queue.
+    this.rangeReaders =
+        pool("range-reader", SnapshotService.PARALLEL_RANGES, new LinkedBlockingQueue<>(), fatal);
+  }
+
+  /**
+   * Creates Vert.x and starts the threads.
+   *
+   * @param connections decides about each connection that is accepted
+   */
+  static Loops start(ClientConnections connections, FatalHandler fatal) {
+    int clientLoops = Math.max(1, Runtime.getRuntime().availableProcessors());
+    TlsOnPlaintextDetector tlsOnPlaintext =
+        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors());
+    Vertx vertx =
+        Vertx.builder()
+            .with(
+                VertxLoop.options()
+                    // Peers, Raft, leases, clients. The caller shares the thread of the last
+                    // client.
+                    .setEventLoopPoolSize(clientLoops + 3)
+                    .setWorkerPoolSize(2)
+                    .setInternalBlockingPoolSize(2)
+                    .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)
+                    .setMaxEventLoopExecuteTimeUnit(TimeUnit.MILLISECONDS))
+            .withTransport(tlsOnPlaintext.over(transport()))
+            .build();
+    return new Loops(vertx, connections, tlsOnPlaintext, clientLoops, fatal);
+  }
+
+  /**
+   * Returns a pool whose threads start with their first task, and end after a minute without one. A
+   * full queue drops its oldest task.
+   */
+  private static ThreadPoolExecutor pool(
+      String name, int threads, BlockingQueue<Runnable> queue, FatalHandler fatal) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.MINUTES,
+            queue,
+            task -> {
+              Thread thread = new Thread(task, name);
+              thread.setDaemon(true);
+              thread.setUncaughtExceptionHandler((failed, cause) -> fatal.fatal(name, cause));
+              return thread;
+            },
+            new ThreadPoolExecutor.DiscardOldestPolicy());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  /** Uses epoll where it loads: it needs fewer system calls for a request than the JDK's NIO. */
+  private static Transport transport() {
+    Transport epoll = Transport.EPOLL;
+    return epoll != null && epoll.available() ? epoll : Transport.NIO;
+  }
+
+  /**
+   * Deploys a verticle and waits until it has started.
+   *
+   * @param name for the error message when it does not start in time
+   * @return undeploys the verticle, and waits until it has stopped
+   */
+  Runnable deploy(Deployable verticle, String name) {
+    String id = Futures.await(vertx.deployVerticle(verticle), "starting " + name);
+    return () -> Futures.await(vertx.undeploy(id), "stopping " + name);
+  }
+
+  Vertx vertx() {
+    return vertx;
+  }
+
+  /** The connections of clients. */
+  ClientConnections connections() {
+    return connections;
+  }
+
+  /** Closes connections that start a TLS handshake with a listener of this Vert.x. */
+  TlsOnPlaintextDetector tlsOnPlaintext() {
+    return tlsOnPlaintext;
+  }
+
+  /** Number of event loops for clients. */
+  int clientLoops() {
+    return clientLoops;
+  }
+
+  /** Where the futures complete that the thread which starts and stops the member waits for. */
+  public VertxLoop caller() {
+    return caller;
+  }
+
+  public VertxLoop peer() {
+    return peer;
+  }
+
+  ThreadLoop log() {
+    return log;
+  }
+
+  ThreadLoop files() {
+    return files;
+  }
+
+  ThreadLoop apply() {
+    return apply;
+  }
+
+  ThreadLoop delete() {
+    return delete;
+  }
+
+  Executor prefetch() {
+    return prefetch;
+  }
+
+  ThreadLoop transfer() {
+    return transfer;
+  }
+
+  Executor rangeReaders() {
+    return rangeReaders;
+  }
+
+  /** Ends the threads after their remaining tasks, and then the event loops. */
+  void close() {
+    prefetch.shutdown();
+    transfer.close();
+    rangeReaders.shutdown();
+    delete.close();
+    apply.close();
+    log.close();
+    files.close();
+    Futures.await(vertx.close(), "closing the event loops");
+  }
+}

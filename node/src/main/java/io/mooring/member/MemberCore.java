@@ -1,0 +1,343 @@
+package io.mooring.member;
+
+import io.mooring.api.error.EtcdException;
+import io.mooring.apply.ApplyDriver;
+import io.mooring.background.DiskSpace;
+import io.mooring.base.Check;
+import io.mooring.base.Limits;
+import io.mooring.base.Version;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.log.LogWriter;
+import io.mooring.machine.cluster.MemberNames;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.peers.ClusterNetwork;
+import io.mooring.metrics.ApplyMetrics;
+import io.mooring.metrics.LeaseMetrics;
+import io.mooring.metrics.PeerMetrics;
+import io.mooring.metrics.RaftMetrics;
+import io.mooring.metrics.Registrar;
+import io.mooring.metrics.ServerMetrics;
+import io.mooring.metrics.SnapshotMetrics;
+import io.mooring.metrics.StoreMetrics;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftDriver;
+import io.mooring.raft.RaftVerticle;
+import io.mooring.raft.Recovery;
+import io.mooring.read.ReaderPool;
+import io.mooring.read.SpaceQuota;
+import io.mooring.service.DeleteGuard;
+import io.mooring.service.MemberInfo;
+import io.mooring.service.ServiceLimits;
+import io.mooring.snapshot.SnapshotService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A member below its services: storage, Raft, the state machine and the network between members.
+ *
+ * <p>These parts need each other. {@link #build} constructs them in the only possible order, and
+ * the two references against that order are set by {@link RaftVerticle} (state machine to Raft) and
+ * by {@link ClusterNetwork#connect} (network to Raft). The thread that starts and stops the member
+ * runs everything here except {@link #build} and {@link #abort}; it may block.
+ */
+public final class MemberCore {
+
+  private final NodeConfig config;
+  private final FatalHandler fatal;
+  private final Loops loops;
+  private final MemberTls tls;
+  private final MemberStorage storage;
+  private final Runnable onRemoved;
+  private final AtomicBoolean removed = new AtomicBoolean();
+  private final MemberInfo info;
+  private final SpaceQuota quota;
+  private final DiskSpace disk;
+  private final MemberNames names;
+  private final Registrar metrics = new Registrar();
+  private final RaftVerticle raft;
+  private final ApplyDriver apply;
+  private Runnable undeployRaft = () -> {};
+
+  // Set by build.
+  private @Nullable ClusterNetwork network;
+  private @Nullable SnapshotService snapshots;
+
+  /**
+   * Restores the state machine; nothing runs yet.
+   *
+   * @param onRemoved called once, when the cluster has removed this member
+   */
+  MemberCore(
+      NodeConfig config,
+      FatalHandler fatal,
+      Loops loops,
+      MemberTls tls,
+      MemberStorage storage,
+      Runnable onRemoved) {
+    this.config = config;
+    this.fatal = fatal;
+    this.loops = loops;
+    this.tls = tls;
+    this.storage = storage;
+    this.onRemoved = onRemoved;
+    Identity identity = storage.identity();
+    info =
+        new MemberInfo(
+            identity.clusterId(),
+            identity.memberId(),
+            Version.ETCD,
+            Version.ETCD_CLUSTER,
+            Version.MOORING,
+            storage.engineName());
+    quota = storage.quota(config.limits().quotaBytes());
+    raft = new RaftVerticle(fatal, this::build);
+    apply = new ApplyDriver(loops.apply(), storage.engine(), storage.pins(), raft, fatal);
+    apply.prefetchOn(loops.prefetch());
+    apply.deleteOn(
+        loops.delete(),
+        Limits.LARGE_DELETE_KEYS,
+        Limits.smaller(Limits.PREVIEW_BYTES, Limits.PREVIEW_BYTES_HEAP_PART));
+    apply.warnAbove(config.logs().slow().applyNs());
+    disk = new DiskSpace(loops.files(), new Disks());
+    names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
+    storage.engineEvents().bind(apply);
+    ServerMetrics.register(metrics, info, loops.tlsOnPlaintext());
+    ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
+    StoreMetrics.register(
+        metrics,
+        apply::view,
+        storage.log().meter(),
+        storage.engineEvents().writesNs(),
+        storage.pins());
+    StoreMetrics.registerDisk(metrics, disk::freeBytes, disk::isNearlyFull);
+    ApplyMetrics.register(metrics, apply);
+    LeaseMetrics.registerApplied(metrics, apply);
+  }
+
+  /** What this member has on its disks. Asked only after {@link #start}. */
+  private final class Disks implements DiskSpace.Storage {
+    @Override
+    public DiskSpace.Disk engineDisk() {
+      return storage.engineDisk();
+    }
+
+    @Override
+    public DiskSpace.Disk logDisk() {
+      return storage.logDisk();
+    }
+
+    @Override
+    public long engineGrowthBytes() {
+      return apply.view().engine().stats().diskGrowthBytes();
+    }
+
+    @Override
+    public long engineIndex() {
+      return apply.view().engine().base().state().appliedIndex();
+    }
+
+    @Override
+    public boolean logLacksSpace() {
+      return storage.log().meter().lacksSpace();
+    }
+
+    @Override
+    public boolean isReplacingState() {
+      return Check.present(snapshots, "not started").isReplacingState();
+    }
+
+    @Override
+    public boolean isLearner() {
+      return apply.view().members().isLearner(info.memberId());
+    }
+
+    @Override
+    public void releaseSpace(long freeBytes) {
+      apply.view().engine().releaseSpace(freeBytes);
+    }
+  }
+
+  /** Builds what runs on the event loop of Raft. */
+  private RaftVerticle.Parts build(VertxLoop raftLoop, VertxLoop linkLoop) {
+    ClusterNetwork peers = new ClusterNetwork(this, linkLoop);
+    SnapshotService transfers =
+        new SnapshotService(
+            loops.transfer(),
+            loops.rangeReaders(),
+            apply,
+            storage.engineDirectories(),
+            storage::openEngine,
+            storage.engineEvents(),
+            peers);
+    transfers.limitSendRate(config.limits().snapshotSendRateBytes());
+    transfers.keepFree(disk::marginBytes);
+    Recovery recovery =
+        new Recovery(
+            new LogWriter(raftLoop, loops.log(), storage.log(), disk::isLow),
+            apply.view(),
+            storage.bootstrap().joining());
+    RaftDriver driver =
+        new RaftDriver(
+            ConsensusSettings.of(config, info.memberId()),
+            raftLoop,
+            recovery,
+            peers,
+            transfers,
+            fatal);
+    peers.connect(driver, transfers.sink());
+    network = peers;
+    snapshots = transfers;
+    return new RaftVerticle.Parts(driver, peers, apply);
+  }
+
+  /**
+   * Listens for the other members and begins to replay the log.
+   *
+   * @throws RuntimeException when that is not possible; {@link #close} is still needed
+   */
+  void start() {
+    tls.start(config, fatal);
+    undeployRaft = loops.deploy(raft, "Raft");
+    apply.start();
+    RaftMetrics.register(metrics, info.memberId(), raft(), raft().links().meter());
+    PeerMetrics.register(metrics, info.memberId(), apply::view, network().meters());
+    SnapshotMetrics.register(metrics, Check.present(snapshots, "not started").meter());
+  }
+
+  /**
+   * Waits until the log is replayed and a leader is known.
+   *
+   * @throws EtcdException after {@link #abort}
+   */
+  void awaitServing() {
+    Futures.awaitWithoutLimit(raft.serving(), "replaying the log");
+  }
+
+  /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
+  void abort() {
+    raft.abort();
+  }
+
+  /** Reports that the cluster has removed this member. Any thread; only the first call counts. */
+  public void removed() {
+    // Until the forced entry is replayed, members of the former cluster are asked, and may say so.
+    boolean forcing = config.rules().forceNewCluster() && !raft.serving().isComplete();
+    if (!forcing && removed.compareAndSet(false, true)) {
+      onRemoved.run();
+    }
+  }
+
+  /**
+   * Closes everything, each part before those that it needs. Nothing above this class runs any
+   * more, except the readers.
+   *
+   * @param closeReaders runs once every linearizable read has its response
+   * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
+   *     rest is closed nevertheless
+   */
+  void close(Runnable closeReaders) {
+    if (!raft.isBuilt()) { // log and engine still belong to the storage
+      new CloseSequence()
+          .then("closing the storage", storage::close)
+          .then("ending the check of certificates", tls::close)
+          .then("ending the threads", loops::close)
+          .end();
+      return;
+    }
+    Loop caller = loops.caller();
+    SnapshotService transfers = Check.present(snapshots, "not built");
+    new CloseSequence()
+        .then("stopping Raft", undeployRaft)
+        .then("closing the readers", closeReaders)
+        .then(
+            "syncing the engine",
+            () -> Futures.awaitWithoutLimit(apply.stop(caller), "syncing the engine"))
+        .then(
+            "ending the transfer of snapshots",
+            () -> Futures.awaitWithoutLimit(transfers.stop(caller), "ending transfers"))
+        .then(
+            "closing the log",
+            () -> Futures.await(raft.driver().closeLog(caller), "closing the log"))
+        .then("ending the check of certificates", tls::close)
+        .then("ending the threads", loops::close)
+        .then("releasing the data directory", storage::release)
+        .end();
+  }
+
+  public NodeConfig config() {
+    return config;
+  }
+
+  FatalHandler fatal() {
+    return fatal;
+  }
+
+  public Loops loops() {
+    return loops;
+  }
+
+  public MemberTls tls() {
+    return tls;
+  }
+
+  public MemberStorage storage() {
+    return storage;
+  }
+
+  public MemberInfo info() {
+    return info;
+  }
+
+  /** Names of the members, for the log. */
+  public MemberNames names() {
+    return names;
+  }
+
+  SpaceQuota quota() {
+    return quota;
+  }
+
+  /** Free space of the disks that hold log and engine. */
+  DiskSpace disk() {
+    return disk;
+  }
+
+  /** The limits of a request, and the quota that it must fit into. */
+  ServiceLimits limits() {
+    return new ServiceLimits(
+        config.limits().maxRequestBytes(), config.limits().maxTxnOps(), quota.bytes());
+  }
+
+  /** Takes the metrics of every part of the member. */
+  Registrar metrics() {
+    return metrics;
+  }
+
+  public ApplyDriver apply() {
+    return apply;
+  }
+
+  /** Once started. */
+  RaftDriver raft() {
+    return raft.driver();
+  }
+
+  /** Consensus for proposals that may delete keys: it refuses those that the disk cannot take. */
+  Consensus guardedRaft(ReaderPool readers) {
+    return new DeleteGuard(raft(), readers, disk.budget(), quota, info.memberId());
+  }
+
+  /** The event loop of Raft, once started. */
+  VertxLoop raftLoop() {
+    return raft.loop();
+  }
+
+  /** Once started. */
+  ClusterNetwork network() {
+    return Check.present(network, "not started");
+  }
+}

@@ -1,0 +1,263 @@
+package io.mooring.member;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.background.DiskSpace;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Loop;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.RealFileStore;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.bootstrap.Bootstrap;
+import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.EtcdDirectory;
+import io.mooring.member.bootstrap.PeerUrls;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.raft.InitialEntries;
+import io.mooring.raft.Recovery;
+import io.mooring.read.SpaceQuota;
+import io.mooring.snapshot.EngineDirectories;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The data directory, the log and the storage engine of a member. They are opened together, since
+ * each must fit the others: the engine must not be ahead of the log, for example.
+ */
+public final class MemberStorage {
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
+
+  private final DataDirectory directory;
+  private final EngineEvents engineEvents;
+  private final PinRegistry pins;
+  private final MvccEngine engine;
+  private final SegmentLog log;
+  private final Bootstrap bootstrap;
+
+  private MemberStorage(
+      DataDirectory directory,
+      EngineEvents engineEvents,
+      PinRegistry pins,
+      MvccEngine engine,
+      SegmentLog log,
+      Bootstrap bootstrap) {
+    this.directory = directory;
+    this.engineEvents = engineEvents;
+    this.bootstrap = bootstrap;
+    this.pins = pins;
+    this.engine = engine;
+    this.log = log;
+  }
+
+  /**
+   * Opens directory, engine and log, and checks that they belong together.
+   *
+   * @param discovery finds the other members at a first start, if the settings ask for it
+   * @param probe asks other members at a first start
+   * @param files the thread that prepares segments of the log
+   * @param fatal called when the engine fails in the background
+   * @throws StartException names the file or setting that cannot be used; nothing is left open
+   */
+  static MemberStorage open(
+      NodeConfig given,
+      UnaryOperator<NodeConfig> discovery,
+      ClusterProbe probe,
+      Loop files,
+      FatalHandler fatal) {
+    // Only a first start takes the identity from the settings; later the directory has it.
+    FormatFile stored = MemberFolder.format(given.dataDir());
+    EtcdDirectory.check(given, stored == null);
+    Identity owner = stored == null ? null : stored.identity();
+    NodeConfig config = owner == null ? discovery.apply(given) : given;
+    EngineProvider provider = Engines.find().provider(MemberFolder.engine(config));
+    Bootstrap bootstrap = owner == null ? Bootstrap.of(config, probe) : Bootstrap.known(owner);
+    DataDirectory directory =
+        DataDirectory.open(
+            config.dataDir(),
+            FormatFile.of(provider.name(), provider.formatVersion(), bootstrap.identity()),
+            config.disk().walDir());
+    EngineEvents events = new EngineEvents(fatal);
+    MvccEngine engine = null;
+    SegmentLog log = null;
+    try {
+      PinRegistry pins = new PinRegistry();
+      LogConfig logConfig = logConfig(directory);
+      RealFileStore logFiles = new RealFileStore(directory.log(), config.disk().syncs());
+      SegmentLog.checkOwner(logFiles, logConfig);
+      directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
+      long storeBytes = directory.engines().liveBytes();
+      engine = provider.open(EngineConfig.of(directory.engines().live(), events, pins, storeBytes));
+      log = openLog(directory, logFiles, logConfig, engine, files);
+      Recovery.check(log, engine.state());
+      found(config, bootstrap, directory, log);
+      if (owner != null && engine.state().appliedIndex() == 0 && log.commitIndex() == 0) {
+        bootstrap = Bootstrap.rejoin(discovery.apply(config), probe, owner);
+      }
+      if (!config.disk().syncs()) {
+        LOG.warn(
+            "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
+                + " never use it for data that matters");
+      }
+      directory.seal();
+      directory.warnIfShared();
+      return new MemberStorage(directory, events, pins, engine, log, bootstrap);
+    } catch (IOException | LogException | EngineException e) {
+      close(log, engine, directory);
+      throw new StartException("data-dir: " + directory.root() + ": " + e.getMessage());
+    } catch (RuntimeException e) {
+      close(log, engine, directory);
+      throw e;
+    }
+  }
+
+  private static void close(
+      @Nullable SegmentLog log, @Nullable MvccEngine engine, DataDirectory directory) {
+    CloseSequence closing = new CloseSequence();
+    if (log != null) {
+      closing.then("closing the log", () -> log.close(false));
+    }
+    if (engine != null) {
+      closing.then("closing the engine", engine::close);
+    }
+    closing.then("releasing the data directory", directory::close);
+  }
+
+  /** Writes the first entry of a new cluster, if this start creates one. */
+  private static void found(
+      NodeConfig config, Bootstrap bootstrap, DataDirectory directory, SegmentLog log) {
+    if (bootstrap.founding() != null) {
+      InitialEntries.first(log, bootstrap.founding());
+    } else if (config.rules().forceNewCluster()) {
+      Identity identity = directory.format().identity();
+      LOG.warn(
+          "forcing a new cluster of member {} alone; remove --force-new-cluster now, or each start"
+              + " removes all members added since",
+          Long.toHexString(identity.memberId()));
+      Member alone =
+          Member.newBuilder()
+              .setID(identity.memberId())
+              .addAllPeerURLs(PeerUrls.texts(config.urls().advertisePeer()))
+              .build();
+      FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
+      InitialEntries.force(
+          log, identity.memberId(), Command.newBuilder().setFoundCluster(forced).build());
+    }
+  }
+
+  private static LogConfig logConfig(DataDirectory directory) {
+    Identity identity = directory.format().identity();
+    SecureRandom random = new SecureRandom();
+    return LogConfig.of(identity.clusterId(), identity.memberId(), random::nextLong);
+  }
+
+  private static SegmentLog openLog(
+      DataDirectory directory, RealFileStore store, LogConfig config, MvccEngine engine, Loop files)
+      throws IOException {
+    boolean created = directory.fresh() && !SegmentLog.exists(store);
+    return created
+        ? SegmentLog.create(store, config, files)
+        : SegmentLog.open(store, config, files, engine.state().appliedIndex());
+  }
+
+  /** The cluster and the member to which the data belongs. */
+  Identity identity() {
+    return directory.format().identity();
+  }
+
+  /** The name of the storage engine. */
+  String engineName() {
+    return directory.format().engine();
+  }
+
+  /** The cluster as far as it was known before the log was read. */
+  public Bootstrap bootstrap() {
+    return bootstrap;
+  }
+
+  PinRegistry pins() {
+    return pins;
+  }
+
+  /** The engine at the start; a snapshot from another member replaces it. */
+  MvccEngine engine() {
+    return engine;
+  }
+
+  /**
+   * Returns the quota of the engine.
+   *
+   * @param setBytes value of the setting, see {@link SpaceQuota#of}
+   */
+  SpaceQuota quota(long setBytes) {
+    return SpaceQuota.of(setBytes, provider());
+  }
+
+  /** Events of the engine's background work. */
+  EngineEvents engineEvents() {
+    return engineEvents;
+  }
+
+  /** The directories of the engine and of its successors. */
+  EngineDirectories engineDirectories() {
+    return directory.engines();
+  }
+
+  /** The disk that holds the engine. Blocks. */
+  DiskSpace.Disk engineDisk() {
+    return DiskSpace.Disk.of(directory.root().resolve("member"));
+  }
+
+  /** The disk that holds the log. Blocks. */
+  DiskSpace.Disk logDisk() {
+    return DiskSpace.Disk.of(directory.log());
+  }
+
+  /** Where temporary files may be created; they are deleted as soon as they are open. */
+  Path temporaryFiles() {
+    return directory.root();
+  }
+
+  /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
+  MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
+    return provider().open(EngineConfig.of(empty, listener, pins, storeBytes));
+  }
+
+  private EngineProvider provider() {
+    return Engines.find().provider(engineName());
+  }
+
+  /** The log. It belongs to the log thread once a Raft driver has taken it. */
+  SegmentLog log() {
+    return log;
+  }
+
+  /** Closes everything. Only before a Raft driver has taken the log. */
+  void close() {
+    close(log, engine, directory);
+  }
+
+  /** Unlocks the directory, after the drivers of log and engine have closed them. */
+  void release() {
+    directory.close();
+  }
+}

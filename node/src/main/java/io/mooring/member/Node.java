@@ -1,0 +1,166 @@
+package io.mooring.member;
+
+import io.mooring.api.error.EtcdException;
+import io.mooring.auth.JwtKeys;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
+import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.RegistryDiscovery;
+import io.mooring.member.bootstrap.SrvDiscovery;
+import io.mooring.net.dial.SrvResolver;
+import io.mooring.net.http.ClientConnections;
+import io.mooring.net.http.ClientServer;
+import io.mooring.raft.RaftDriver;
+import io.mooring.read.Readers;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One member of a cluster. A process may run any number of them. One thread starts and closes a
+ * node; it must not be an event loop, since both calls block.
+ */
+public final class Node implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+  private final MemberCore core;
+  private final Readers readers;
+  private final Runnable stopBackground;
+  private final Runnable closeMetrics;
+  private final Logins logins;
+  private final ClientServer clients;
+  private boolean closed;
+
+  /** Takes what {@link Assembly} has started. */
+  Node(
+      MemberCore core,
+      Readers readers,
+      Runnable stopBackground,
+      Runnable closeMetrics,
+      Logins logins,
+      ClientServer clients) {
+    this.core = core;
+    this.readers = readers;
+    this.stopBackground = stopBackground;
+    this.closeMetrics = closeMetrics;
+    this.logins = logins;
+    this.clients = clients;
+  }
+
+  /**
+   * Starts a member and waits until it serves.
+   *
+   * @param fatal called when the member has failed and cannot go on; {@link #close} is still needed
+   * @throws StartException when the member cannot start; nothing is left open
+   */
+  public static Node start(NodeConfig config, FatalHandler fatal) {
+    return start(config, fatal, abort -> {}, () -> {});
+  }
+
+  /**
+   * Starts a member, and reports once its addresses and its data directory are known to be usable.
+   *
+   * @param checked called once on this thread, before the log is replayed and before the member
+   *     waits for a quorum. Its argument aborts the start, which then throws; any thread may run it
+   * @param removed called once, on an event loop, when the cluster has removed this member; the
+   *     node is then of no use and should be closed
+   */
+  public static Node start(
+      NodeConfig config, FatalHandler fatal, Consumer<Runnable> checked, Runnable removed) {
+    MemberTls tls = MemberTls.open(config);
+    ListenAddresses.checkFree(config.urls());
+    JwtKeys tokenKeys = Logins.readKeys(config.auth());
+    Loops loops = Loops.start(new ClientConnections(Assembly.connectionSettings(config)), fatal);
+    SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
+    MemberStorage storage = null;
+    MemberCore core;
+    try {
+      storage =
+          MemberStorage.open(
+              config,
+              given -> RegistryDiscovery.resolve(dns.resolve(given)),
+              ClusterProbe.overPeerUrls(loops, tls.peers()),
+              loops.files(),
+              fatal);
+      core = new MemberCore(config, fatal, loops, tls, storage, removed);
+    } catch (RuntimeException e) {
+      if (storage != null) {
+        storage.close();
+      }
+      loops.close();
+      throw e;
+    }
+    checked.accept(core::abort);
+    return new Assembly(core, tokenKeys).start();
+  }
+
+  /** Returns whether the member is deleting very many keys. */
+  public boolean deletesInBackground() {
+    return core.apply().meter().deletingInBackground();
+  }
+
+  /**
+   * The bound client ports, in the order of the listen addresses; those for HTTP alone come last.
+   */
+  public List<Integer> clientPorts() {
+    return clients.ports();
+  }
+
+  /**
+   * Stops the member. Calls in progress have 7 s to end. A second call has no effect.
+   *
+   * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
+   *     rest is closed nevertheless
+   */
+  @Override
+  public void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    new CloseSequence()
+        .then(
+            "closing the client listeners",
+            () -> Futures.await(clients.stop(), "closing the client listeners"))
+        .then("ending the threads for logins", logins::close)
+        .then("closing the metrics listeners", closeMetrics)
+        .then("stopping the periodic tasks", stopBackground)
+        .then("transferring leadership", this::transferLeadership)
+        .then("closing the member", () -> core.close(readers::close))
+        .end();
+  }
+
+  /**
+   * Transfers leadership to the connected voter with the longest log, so that the others need not
+   * wait for an election timeout. Like etcd, the member stops even if this fails.
+   */
+  private void transferLeadership() {
+    RaftDriver raft = core.raft();
+    long memberId = core.info().memberId();
+    Optional<Long> successor =
+        raft.view().members().voters().stream()
+            .filter(voter -> voter != memberId && raft.links().connectedNs(voter) >= 0)
+            .max(Comparator.comparingLong(raft.links()::matchIndex));
+    if (raft.status().leaderId() != memberId || successor.isEmpty()) {
+      return;
+    }
+    // The leader itself gives up after an election timeout, for example when all members stop.
+    Loop caller = core.loops().caller();
+    long deadlineNs = caller.nowNs() + core.config().timing().electionTimeoutNs();
+    try {
+      Futures.await(raft.transfer(caller, successor.get(), deadlineNs), "transferring leadership");
+      LOG.info("leadership transferred to {}", core.names().of(successor.get()));
+    } catch (EtcdException e) {
+      LOG.warn(
+          "leadership not transferred ({}): the others elect a leader after an election timeout",
+          e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,324 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.NodeConfig.Cluster;
+import io.mooring.machine.cluster.MemberIds;
+import io.mooring.member.bootstrap.ClusterProbe.Found;
+import io.mooring.member.datadir.Identity;
+import io.mooring.raft.core.Configuration;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity of a member and the beginning of its log. A first start derives both from the
+ * settings; later starts read them from the data directory and ignore those settings.
+ *
+ * <p>The log of a <em>new</em> cluster begins with an entry that lists all members. Each of them
+ * writes this entry to its own log as committed, so it must be equal everywhere. A member that
+ * joins an <em>existing</em> cluster begins with an empty log and gets everything from the leader.
+ *
+ * @param identity ids of cluster and member
+ * @param members the members known so far, to which this one connects until its member table has
+ *     some; empty on a later start
+ * @param founding the first entry; null for a member that joins, and on a later start
+ */
+public record Bootstrap(Identity identity, List<Member> members, @Nullable Command founding) {
+
+  private static final String NO_MEMBER_RESPONDS =
+      "cannot fetch cluster info from peer urls: could not retrieve cluster information from the"
+          + " given URLs";
+
+  /** How often a member that joins asks the others. They may be busy, and it cannot start alone. */
+  private static final int ATTEMPTS_TO_JOIN = 5;
+
+  /** Returns the bootstrap of a later start. */
+  public static Bootstrap known(Identity identity) {
+    return new Bootstrap(identity, List.of(), null);
+  }
+
+  /**
+   * Returns the bootstrap of a first start.
+   *
+   * @param probe finds out whether the cluster already runs
+   * @throws StartException names the setting and the rule that it breaks
+   */
+  public static Bootstrap of(NodeConfig config, ClusterProbe probe) {
+    if (config.rules().forceNewCluster()) {
+      throw new StartException(
+          "force-new-cluster: "
+              + config.dataDir()
+              + " holds no member: there is nothing to make a new cluster of");
+    }
+    Cluster cluster = config.cluster();
+    List<URI> own = own(config);
+    if (!cluster.existing()) {
+      checkAdvertised(config, own);
+    }
+    List<URI> others = others(config, own);
+    if (cluster.existing()) {
+      return join(config, askToJoin(probe, others));
+    }
+    return foundNew(config, cluster.token(), others.isEmpty() ? null : probe.ask(others));
+  }
+
+  private static @Nullable Found askToJoin(ClusterProbe probe, List<URI> others) {
+    Found found = null;
+    for (int i = 0; found == null && !others.isEmpty() && i < ATTEMPTS_TO_JOIN; i++) {
+      found = probe.ask(others);
+    }
+    return found;
+  }
+
+  /**
+   * Returns the bootstrap of a member whose state comes from a backup.
+   *
+   * <p>The ids depend on the backup, too. Otherwise the new cluster would have the ids of the old
+   * one when URLs and token are the same, and a member that was not restored could become its
+   * leader and replace the restored state by the old one.
+   *
+   * @param content equal for all members that restore the same state, and for no others
+   */
+  static Bootstrap ofBackup(NodeConfig config, String content) {
+    checkAdvertised(config, own(config));
+    return foundNew(config, config.cluster().token() + content, null);
+  }
+
+  /**
+   * Returns the bootstrap of a member that has joined the cluster, but was stopped before the
+   * leader sent it any entry. It has an identity, and still needs the addresses of the others.
+   */
+  public static Bootstrap rejoin(NodeConfig config, ClusterProbe probe, Identity identity) {
+    Found found = askToJoin(probe, others(config, own(config)));
+    if (found == null) {
+      throw refuse(config, NO_MEMBER_RESPONDS);
+    }
+    checkSane(config, found);
+    boolean same = found.clusterId() == identity.clusterId();
+    if (!same || found.members().stream().noneMatch(m -> m.getID() == identity.memberId())) {
+      throw refuse(
+          config,
+          "the cluster there does not have member %x of cluster %x, which %s belongs to"
+              .formatted(identity.memberId(), identity.clusterId(), config.dataDir()));
+    }
+    return new Bootstrap(identity, found.members(), null);
+  }
+
+  /** The configuration of Raft for a member that joins; null when its own log contains it. */
+  public @Nullable Configuration joining() {
+    if (members.isEmpty() || founding != null) {
+      return null;
+    }
+    return new Configuration(ids(false), List.of(), ids(true));
+  }
+
+  private List<Long> ids(boolean learners) {
+    return members.stream()
+        .filter(member -> member.getIsLearner() == learners)
+        .map(Member::getID)
+        .toList();
+  }
+
+  private static List<URI> others(NodeConfig config, List<URI> own) {
+    List<URI> others = new ArrayList<>();
+    config.cluster().members().forEach((name, urls) -> others.addAll(urls));
+    others.removeAll(own);
+    return List.copyOf(others);
+  }
+
+  private static List<URI> own(NodeConfig config) {
+    List<URI> own = config.cluster().members().get(config.name());
+    if (own == null) {
+      throw refuse(
+          config,
+          "couldn't find local name \"%s\" in the initial cluster configuration"
+              .formatted(config.name()));
+    }
+    return own;
+  }
+
+  /** Checks a member of a new cluster. One that joins has published its URLs by "member add". */
+  private static void checkAdvertised(NodeConfig config, List<URI> own) {
+    List<URI> advertised = config.urls().advertisePeer();
+    if (PeerUrls.same(advertised, own)) {
+      return;
+    }
+    String name = config.name();
+    List<String> unadvertised = missing(own, advertised);
+    List<String> advertisedTexts = PeerUrls.texts(advertised);
+    if (!unadvertised.isEmpty()) {
+      throw refuse(
+          config,
+          "--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (%s)"
+              .formatted(
+                  named(name, unadvertised),
+                  String.join(",", advertisedTexts),
+                  PeerUrls.difference(advertised, own)));
+    }
+    throw refuse(
+        config,
+        "--initial-advertise-peer-urls has %s but missing from --initial-cluster=%s"
+            .formatted(String.join(",", missing(advertised, own)), named(name, advertisedTexts)));
+  }
+
+  private static List<String> missing(List<URI> of, List<URI> in) {
+    return PeerUrls.texts(of.stream().filter(url -> !in.contains(url)).distinct().toList());
+  }
+
+  private static String named(String name, List<String> urls) {
+    return String.join(",", urls.stream().map(url -> name + "=" + url).toList());
+  }
+
+  private static Bootstrap foundNew(NodeConfig config, String token, @Nullable Found running) {
+    List<Member> members = new ArrayList<>();
+    config
+        .cluster()
+        .members()
+        .forEach(
+            (name, urls) -> {
+              List<String> texts = PeerUrls.texts(urls);
+              members.add(
+                  Member.newBuilder()
+                      .setID(MemberIds.member(texts, token))
+                      .setName(name)
+                      .addAllPeerURLs(texts)
+                      .build());
+            });
+    members.sort(Comparator.comparing(Member::getID, Long::compareUnsigned));
+    // In the member table only members that have started once have a name.
+    List<Member> founders =
+        members.stream().map(member -> member.toBuilder().clearName().build()).toList();
+    List<Long> ids = founders.stream().map(Member::getID).toList();
+    List<String> own = PeerUrls.texts(own(config));
+    Identity identity = new Identity(MemberIds.cluster(ids), MemberIds.member(own, token));
+    if (running != null && running.clusterId() == identity.clusterId()) {
+      refuseIfStarted(config, running.members(), identity.memberId());
+    }
+    return new Bootstrap(
+        identity,
+        members,
+        Command.newBuilder()
+            .setFoundCluster(FoundCluster.newBuilder().addAllMembers(founders))
+            .build());
+  }
+
+  private static Bootstrap join(NodeConfig config, @Nullable Found found) {
+    if (found == null) {
+      throw refuse(config, NO_MEMBER_RESPONDS);
+    }
+    checkSane(config, found);
+    Map<String, List<URI>> wanted = config.cluster().members();
+    if (wanted.size() != found.members().size()) {
+      throw refuse(
+          config,
+          "%s: member count is unequal; add this member first (member add)"
+              .formatted(validating(found)));
+    }
+    long ownId = 0;
+    Map<String, List<URI>> left = new HashMap<>(wanted);
+    for (Member member : found.members()) {
+      List<URI> urls = urls(config, member);
+      String match = PeerUrls.find(urls, left);
+      if (match == null) {
+        throw refuse(config, noMatch(found, member));
+      }
+      left.remove(match);
+      if (match.equals(config.name())) {
+        ownId = member.getID();
+      }
+    }
+    refuseIfStarted(config, found.members(), ownId);
+    return new Bootstrap(new Identity(found.clusterId(), ownId), found.members(), null);
+  }
+
+  private static String noMatch(Found found, Member member) {
+    return "%s: PeerURLs: no match found for existing member (%x, %s)"
+        .formatted(validating(found), member.getID(), list(member.getPeerURLsList()));
+  }
+
+  /** Returns the beginning of etcd's message for a cluster that differs from the settings. */
+  private static String validating(Found found) {
+    List<String> members = new ArrayList<>();
+    for (Member member : found.members()) {
+      members.add(
+          "&{ID:%x RaftAttributes:{PeerURLs:%s IsLearner:%s} Attributes:{Name:%s ClientURLs:%s}}"
+              .formatted(
+                  member.getID(),
+                  list(member.getPeerURLsList()),
+                  member.getIsLearner(),
+                  member.getName(),
+                  list(member.getClientURLsList())));
+    }
+    return "error validating peerURLs {ClusterID:%x Members:%s RemovedMemberIDs:[]}"
+        .formatted(found.clusterId(), list(members));
+  }
+
+  private static String list(List<String> texts) {
+    return "[" + String.join(" ", texts) + "]";
+  }
+
+  /** Checks the description that another member has sent, like any other input. */
+  private static void checkSane(NodeConfig config, Found found) {
+    Set<Long> ids = new HashSet<>();
+    Set<String> urls = new HashSet<>();
+    boolean sane =
+        found.clusterId() != 0 && !found.members().stream().allMatch(Member::getIsLearner);
+    for (Member member : found.members()) {
+      sane &= member.getID() != 0 && ids.add(member.getID()) && member.getPeerURLsCount() > 0;
+      for (String url : member.getPeerURLsList()) {
+        sane &= urls.add(url);
+      }
+    }
+    if (!sane) {
+      throw refuse(config, "another member responds with an invalid description of the cluster");
+    }
+  }
+
+  /**
+   * Refuses a member that has started before and has lost its data. It may have voted or confirmed
+   * entries, and would break those promises if it came back empty under its old id.
+   */
+  private static void refuseIfStarted(NodeConfig config, List<Member> members, long ownId) {
+    for (Member member : members) {
+      if (member.getID() == ownId && !member.getName().isEmpty()) {
+        throw new StartException(
+            "initial-cluster: member %x has already been bootstrapped; but %s is empty: "
+                    .formatted(ownId, config.dataDir())
+                + "restore it, or remove the member and add it anew");
+      }
+    }
+  }
+
+  private static List<URI> urls(NodeConfig config, Member member) {
+    List<URI> urls = new ArrayList<>();
+    for (String text : member.getPeerURLsList()) {
+      try {
+        urls.add(new URI(text));
+      } catch (URISyntaxException e) {
+        throw refuse(config, "another member responds with an invalid peer URL");
+      }
+    }
+    return urls;
+  }
+
+  private static StartException refuse(NodeConfig config, String rule) {
+    List<String> parts = new ArrayList<>();
+    config
+        .cluster()
+        .members()
+        .forEach((name, urls) -> urls.forEach(url -> parts.add(name + "=" + url)));
+    String value = String.join(",", parts.stream().sorted().toList());
+    return new StartException("initial-cluster: \"" + value + "\": " + rule);
+  }
+}

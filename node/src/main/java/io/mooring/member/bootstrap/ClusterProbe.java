@@ -1,0 +1,48 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.eventloop.Futures;
+import io.mooring.member.Loops;
+import io.mooring.net.tls.Tls;
+import io.mooring.peer.PeerProbe;
+import java.net.URI;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out, at the first start of a member, whether its cluster already runs. */
+public interface ClusterProbe {
+
+  /**
+   * Asks other members to describe their cluster. Blocks for a bounded time.
+   *
+   * @param peerUrls peer URLs of other members, not empty
+   * @return the description by the member that has applied most; null when no member responds. It
+   *     comes from the network and is not checked
+   */
+  @Nullable Found ask(List<URI> peerUrls);
+
+  /**
+   * A cluster, as one of its members describes it.
+   *
+   * @param clusterId unsigned
+   * @param members all members, learners included
+   */
+  record Found(long clusterId, List<Member> members) {}
+
+  /** Returns a probe that asks all members at once and waits for 2 s. */
+  static ClusterProbe overPeerUrls(Loops loops, Tls tls) {
+    long timeoutNs = TimeUnit.SECONDS.toNanos(2);
+    return peerUrls -> {
+      List<ClusterDescription> descriptions =
+          Futures.await(PeerProbe.ask(loops.caller(), tls, peerUrls, timeoutNs), "asking members");
+      return descriptions.stream()
+          .filter(each -> each.getMembersCount() > 0)
+          .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))
+          .map(newest -> new Found(newest.getClusterId(), newest.getMembersList()))
+          .orElse(null);
+    };
+  }
+}

@@ -1,0 +1,100 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.config.NodeConfig;
+import io.mooring.member.datadir.DataDirectory;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recognizes a data directory of etcd. A member that started empty beside it would look to its
+ * clients as if everything had been deleted.
+ */
+public final class EtcdDirectory {
+
+  private static final Logger LOG = LoggerFactory.getLogger(EtcdDirectory.class);
+
+  private static final String DEFAULT_SUFFIX = ".mooring";
+
+  private EtcdDirectory() {}
+
+  /**
+   * Looks for etcd's data where this member is going to keep its own. Changes nothing.
+   *
+   * @param firstStart whether the directory holds no member of Mooring
+   * @throws io.mooring.base.StartException with the command that converts the data
+   */
+  public static void check(NodeConfig config, boolean firstStart) {
+    Path root = config.dataDir().toAbsolutePath().normalize();
+    if (holdsData(root) && firstStart) {
+      throw DataDirectory.refuse(
+          root,
+          "holds the data of etcd itself. After a clean stop of etcd, convert it (all members of a"
+              + " cluster from a copy of the same db) with: "
+              + conversion(root, config));
+    }
+    if (holdsData(root)) {
+      LOG.warn(
+          "data-dir: {}: member/snap and member/wal belong to etcd, and their data is not served",
+          root);
+    }
+    Path etcdDefault = root.resolveSibling(config.name() + ".etcd");
+    if (firstStart && root.endsWith(config.name() + DEFAULT_SUFFIX) && holdsData(etcdDefault)) {
+      LOG.warn(
+          "data-dir: {} starts empty, though {} holds data of etcd; to convert that, start with it"
+              + " as --data-dir, which prints the command",
+          root,
+          etcdDefault);
+    }
+  }
+
+  /** Installers create {@code snap} and {@code wal} in advance, so only their files count. */
+  private static boolean holdsData(Path root) {
+    File[] log = root.resolve("member/wal").toFile().listFiles((in, name) -> name.endsWith(".wal"));
+    return Files.exists(root.resolve("member/snap/db")) || (log != null && log.length > 0);
+  }
+
+  /** Returns a shell command after which the member starts with the same settings. */
+  private static String conversion(Path root, NodeConfig config) {
+    Path kept = root.resolve("member.etcd");
+    List<String> members = new ArrayList<>();
+    for (Map.Entry<String, List<String>> member : members(config).entrySet()) {
+      member.getValue().forEach(url -> members.add(member.getKey() + "=" + url));
+    }
+    return shell("mv", root.resolve("member").toString(), kept.toString())
+        + " && "
+        + shell(
+            "mooring",
+            "snapshot",
+            "restore",
+            kept.resolve("snap/db").toString(),
+            "--skip-hash-check",
+            "--data-dir=" + root,
+            "--storage-engine=" + config.engine(),
+            "--name=" + config.name(),
+            "--initial-cluster=" + String.join(",", members),
+            "--initial-advertise-peer-urls="
+                + String.join(",", PeerUrls.texts(config.urls().advertisePeer())));
+  }
+
+  private static Map<String, List<String>> members(NodeConfig config) {
+    Map<String, List<String>> members = new TreeMap<>();
+    config.cluster().members().forEach((name, urls) -> members.put(name, PeerUrls.texts(urls)));
+    return members;
+  }
+
+  private static String shell(String... words) {
+    return List.of(words).stream().map(EtcdDirectory::quote).collect(Collectors.joining(" "));
+  }
+
+  private static String quote(String word) {
+    return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+}

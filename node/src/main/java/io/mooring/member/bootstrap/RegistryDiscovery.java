@@ -1,0 +1,204 @@
+package io.mooring.member.bootstrap;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.base.MemberUrl;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.NodeConfig.Registry;
+import io.mooring.machine.cluster.MemberIds;
+import io.mooring.net.client.MemberConnection;
+import io.mooring.net.client.MemberException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the members of a new cluster in another cluster, of Mooring or etcd, as {@code
+ * discovery-token} asks for. The keys are those of etcd:
+ *
+ * <pre>
+ *   /_etcd/registry/TOKEN/_config/size      3                      written by the operator
+ *   /_etcd/registry/TOKEN/members/ID        a=http://10.0.0.1:2380  written by each member
+ * </pre>
+ *
+ * <p>The first members to register form the cluster. Each of them waits until all have come, so
+ * this blocks for as long as that takes; only a first start needs it.
+ */
+public final class RegistryDiscovery {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RegistryDiscovery.class);
+
+  private static final String ROOT = "/_etcd/registry/";
+
+  private static final long POLL_MS = 500;
+  private static final long MAX_PAUSE_MS = 30_000;
+
+  private final NodeConfig config;
+  private final Registry registry;
+  private final MemberConnection connection;
+  private final String prefix;
+  private final String ownKey;
+
+  private RegistryDiscovery(NodeConfig config, Registry registry, MemberConnection connection) {
+    this.config = config;
+    this.registry = registry;
+    this.connection = connection;
+    this.prefix = ROOT + registry.token() + "/";
+    long id = MemberIds.member(PeerUrls.texts(config.urls().advertisePeer()), registry.token());
+    this.ownKey = prefix + "members/" + Long.toHexString(id);
+  }
+
+  /**
+   * Returns the settings with the members that have registered. Settings without a registry are
+   * returned as they are.
+   *
+   * @throws StartException when the size of the cluster is not set there, or others have filled it
+   */
+  public static NodeConfig resolve(NodeConfig config) {
+    Registry registry = config.cluster().registry();
+    if (registry == null) {
+      return config;
+    }
+    try (MemberConnection connection = MemberConnection.prepare(registry.options(), Map.of())) {
+      return config.withMembers(new RegistryDiscovery(config, registry, connection).join());
+    }
+  }
+
+  /** Repeats the whole until it succeeds: it changes nothing but the key of this member. */
+  private Map<String, List<URI>> join() {
+    for (long pauseMs = POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+      try {
+        connection.logIn();
+        return waitForAll();
+      } catch (MemberException e) {
+        LOG.warn("discovery: {}; trying again in {} ms", e.getMessage(), pauseMs);
+        connection.pause(pauseMs);
+        connection.reconnect();
+      }
+    }
+  }
+
+  private Map<String, List<URI>> waitForAll() {
+    int size = size();
+    List<KeyValue> members = members();
+    if (!isIn(members)) {
+      if (members.size() >= size) {
+        throw full(size);
+      }
+      register();
+      members = members();
+    }
+    int known = 0;
+    while (members.size() < size) {
+      if (members.size() != known) {
+        known = members.size();
+        LOG.info(
+            "discovery: {} of {} members have registered, waiting for the others", known, size);
+      }
+      connection.pause(POLL_MS);
+      members = members();
+    }
+    List<KeyValue> first = members.subList(0, size);
+    if (!isIn(first)) {
+      throw full(size);
+    }
+    return parse(first);
+  }
+
+  private int size() {
+    RangeRequest request =
+        RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(prefix + "_config/size")).build();
+    RangeResponse answer = range(request);
+    if (answer.getKvsCount() == 0) {
+      throw new StartException("discovery: size key not found: set " + ROOT + "TOKEN/_config/size");
+    }
+    String value = answer.getKvs(0).getValue().toStringUtf8().strip();
+    if (!value.matches("[1-9][0-9]{0,3}")) {
+      throw new StartException("discovery: size key is bad: \"" + value + "\" is not a number");
+    }
+    return Integer.parseInt(value);
+  }
+
+  /** Returns the rows of the registered members, in the order of their registration. */
+  private List<KeyValue> members() {
+    ByteString from = ByteString.copyFromUtf8(prefix + "members/");
+    ByteString to = ByteString.copyFromUtf8(prefix + "members0"); // 0 follows /
+    List<KeyValue> rows =
+        new ArrayList<>(
+            range(RangeRequest.newBuilder().setKey(from).setRangeEnd(to).build()).getKvsList());
+    rows.sort(Comparator.comparingLong(KeyValue::getCreateRevision));
+    return rows;
+  }
+
+  private boolean isIn(List<KeyValue> members) {
+    return members.stream().anyMatch(row -> row.getKey().toStringUtf8().equals(ownKey));
+  }
+
+  private void register() {
+    List<String> urls = PeerUrls.texts(config.urls().advertisePeer());
+    String value = String.join(",", urls.stream().map(url -> config.name() + "=" + url).toList());
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(ownKey))
+            .setValue(ByteString.copyFromUtf8(value))
+            .build();
+    connection.call("KV", "Put", put, PutResponse.getDefaultInstance(), seconds());
+  }
+
+  private Map<String, List<URI>> parse(List<KeyValue> rows) {
+    Map<String, List<URI>> members = new LinkedHashMap<>();
+    for (KeyValue row : rows) {
+      String value = row.getValue().toStringUtf8().strip();
+      Map<String, List<URI>> member = new LinkedHashMap<>();
+      for (String part : value.split(",", -1)) {
+        int equals = part.indexOf('=');
+        URI url = equals <= 0 ? null : url(part.substring(equals + 1));
+        if (url == null) {
+          throw new StartException("discovery: invalid peer URL: \"" + value + "\"");
+        }
+        member.computeIfAbsent(part.substring(0, equals), name -> new ArrayList<>()).add(url);
+      }
+      member.forEach(
+          (name, urls) -> {
+            if (members.put(name, List.copyOf(urls)) != null) {
+              throw new StartException("discovery: two members have the name \"" + name + "\"");
+            }
+          });
+    }
+    return members;
+  }
+
+  private static @Nullable URI url(String text) {
+    try {
+      URI url = URI.create(text);
+      return MemberUrl.fault(url) == null ? url : null;
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+
+  private RangeResponse range(RangeRequest request) {
+    return connection.call("KV", "Range", request, RangeResponse.getDefaultInstance(), seconds());
+  }
+
+  private long seconds() {
+    return Math.max(1, TimeUnit.NANOSECONDS.toSeconds(registry.timeoutNs()));
+  }
+
+  private static StartException full(int size) {
+    return new StartException(
+        "discovery: cluster is full: " + size + " other members have registered before this one");
+  }
+}

@@ -1,0 +1,229 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.backup.DatabaseLoader;
+import io.mooring.backup.DatabaseLoader.Loaded;
+import io.mooring.backup.DatabaseLoader.Revisions;
+import io.mooring.backup.bolt.BoltReader;
+import io.mooring.base.Check;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.ThreadLoop;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.RealFileStore;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.LogDirectory;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.raft.core.EntryId;
+import io.mooring.raft.core.HardState;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the data directory of a member out of a database of etcd.
+ *
+ * <p>The directory looks as if the member had just installed a snapshot from a leader: the engine
+ * has the whole state, and the log begins behind it. So a member that is added to the cluster later
+ * gets the restored state as a snapshot, too.
+ *
+ * <p>Everything is written to a staging directory, and one rename at the end makes it the member.
+ * For a data directory that is absent, the staging directory is beside it and gets its name. One
+ * that exists may be a mount point or have an owner of its own, so it stays: the staging directory
+ * is inside, and {@code member} moves up. The next restore removes the rest of one that was killed.
+ */
+public final class SnapshotRestore {
+
+  private final NodeConfig config;
+  private final Revisions revisions;
+  private final LongConsumer progress;
+
+  /**
+   * Creates a restore.
+   *
+   * @param config name, directory and engine of the member, and its cluster
+   * @param progress called with the number of loaded revisions
+   */
+  public SnapshotRestore(NodeConfig config, Revisions revisions, LongConsumer progress) {
+    this.config = config;
+    this.revisions = revisions;
+    this.progress = progress;
+  }
+
+  /**
+   * What was restored.
+   *
+   * @param directory the new data directory
+   * @param loaded the state, with revision and number of keys
+   */
+  public record Restored(Path directory, Identity identity, Loaded loaded) {}
+
+  /**
+   * Restores a member. Blocks.
+   *
+   * @param snapshot its hash was checked, if it has one
+   * @param digest of the snapshot; it distinguishes the new cluster from the old one
+   * @throws StartException names what cannot be used; the data directory is as before
+   */
+  public Restored run(Path snapshot, byte[] digest) {
+    Path target = config.dataDir().toAbsolutePath().normalize();
+    try {
+      checkUnused(target);
+      Bootstrap bootstrap = Bootstrap.ofBackup(config, content(digest));
+      EngineProvider provider = Engines.find().provider(config.engine());
+      FormatFile format =
+          FormatFile.of(provider.name(), provider.formatVersion(), bootstrap.identity());
+      boolean exists = Files.exists(target);
+      Path beside = target.resolveSibling("." + target.getFileName() + DataDirectory.RESTORING);
+      Path staging = exists ? target.resolve(DataDirectory.RESTORING) : beside;
+      Path parent = Check.present(staging.getParent(), "a staging directory without a parent");
+      if (!Files.isDirectory(parent)) {
+        Files.createDirectories(parent);
+      }
+      Loaded loaded;
+      try (BoltReader database = BoltReader.open(snapshot)) {
+        loaded = fill(staging, format, bootstrap, database);
+      }
+      publish(staging, target, exists);
+      FormatFile.syncDirectory(parent);
+      // As at a start, this moves the log to wal-dir and puts FORMAT beside the member.
+      try (DataDirectory directory = DataDirectory.open(target, format, config.disk().walDir())) {
+        directory.seal();
+      }
+      return new Restored(target, bootstrap.identity(), loaded);
+    } catch (IOException | LogException | EngineException e) {
+      throw new StartException("snapshot restore: " + snapshot + ": " + reason(e));
+    }
+  }
+
+  /** Names the restored state: the database, and the options that change what is loaded from it. */
+  private String content(byte[] digest) {
+    return "/%s/%d/%b"
+        .formatted(HexFormat.of().formatHex(digest), revisions.bump(), revisions.markCompacted());
+  }
+
+  private static String reason(Exception e) {
+    return e instanceof FileSystemException fault
+        ? fault.getClass().getSimpleName() + " " + fault.getMessage()
+        : String.valueOf(e.getMessage());
+  }
+
+  private void checkUnused(Path target) throws IOException {
+    if (Files.exists(target) && !Files.isDirectory(target)) {
+      throw DataDirectory.refuse(target, "is not a directory");
+    }
+    Path member = target.resolve(MemberFolder.NAME);
+    if (Files.exists(member, LinkOption.NOFOLLOW_LINKS) && !isEmptyDirectory(member)) {
+      throw DataDirectory.refuse(
+          target, "not empty; a restore makes a new member, so move " + member + " away first");
+    }
+    Path walDir = config.disk().walDir();
+    if (walDir != null) {
+      LogDirectory.checkUnused(walDir.toAbsolutePath().normalize());
+    }
+  }
+
+  private static boolean isEmptyDirectory(Path path) throws IOException {
+    if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      return files.findAny().isEmpty();
+    }
+  }
+
+  /** Writes a complete data directory, durably. On failure it is removed. */
+  private Loaded fill(Path staging, FormatFile format, Bootstrap bootstrap, BoltReader database)
+      throws IOException {
+    EngineProvider provider = Engines.find().provider(format.engine());
+    DataDirectory.remove(staging);
+    boolean complete = false;
+    try (DataDirectory directory = DataDirectory.open(staging, format)) {
+      Loaded loaded = load(provider, directory, bootstrap, database);
+      beginLog(directory);
+      directory.seal();
+      complete = true;
+      return loaded;
+    } finally {
+      if (!complete) {
+        DataDirectory.remove(staging);
+      }
+    }
+  }
+
+  private Loaded load(
+      EngineProvider provider, DataDirectory directory, Bootstrap bootstrap, BoltReader database)
+      throws IOException {
+    AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
+    EngineListener listener = failure::set;
+    Path live = directory.engines().live();
+    Loaded loaded;
+    try (MvccEngine engine = provider.open(EngineConfig.of(live, listener, new PinRegistry()))) {
+      loaded = new DatabaseLoader(database, engine, progress).load(founders(bootstrap), revisions);
+    }
+    EngineException failed = failure.get();
+    if (failed != null) {
+      throw failed;
+    }
+    return loaded;
+  }
+
+  private static List<Member> founders(Bootstrap bootstrap) {
+    return Check.present(bootstrap.founding(), "a restore makes a new cluster")
+        .getFoundCluster()
+        .getMembersList();
+  }
+
+  /** Creates a log that begins behind the restored state. */
+  private static void beginLog(DataDirectory directory) throws IOException {
+    Identity identity = directory.format().identity();
+    SecureRandom random = new SecureRandom();
+    LogConfig config = LogConfig.of(identity.clusterId(), identity.memberId(), random::nextLong);
+    AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    try (ThreadLoop files = new ThreadLoop("log-files", (where, cause) -> failure.set(cause))) {
+      SegmentLog log = SegmentLog.create(new RealFileStore(directory.log()), config, files);
+      long applied = DatabaseLoader.APPLIED;
+      log.restart(new EntryId(applied, applied), new HardState(applied, 0));
+      log.close(false);
+    }
+    Throwable failed = failure.get();
+    if (failed != null) {
+      throw new LogException("preparing the log: " + failed.getMessage());
+    }
+  }
+
+  private static void publish(Path staging, Path target, boolean exists) throws IOException {
+    try {
+      if (exists) {
+        DataDirectory.moveMember(staging, target);
+      } else {
+        Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
+      }
+    } catch (FileSystemException e) {
+      throw DataDirectory.refuse(target, e);
+    } finally {
+      DataDirectory.remove(staging);
+    }
+  }
+}

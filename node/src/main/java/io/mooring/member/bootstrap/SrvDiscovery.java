@@ -1,0 +1,102 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.net.dial.SrvResolver;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the members of a new cluster in DNS, as {@code discovery-srv} asks for. The records are
+ * those of etcd:
+ *
+ * <pre>
+ *   _etcd-server-ssl._tcp.example.com  SRV 0 0 2380 a.example.com.    https://a.example.com:2380
+ *   _etcd-server._tcp.example.com      SRV 0 0 2380 b.example.com.    http://b.example.com:2380
+ * </pre>
+ *
+ * <p>With {@code discovery-srv-name x} the services are {@code _etcd-server-ssl-x} and {@code
+ * _etcd-server-x}. Lookups block for some seconds at most; only a first start needs them.
+ */
+public final class SrvDiscovery {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SrvDiscovery.class);
+
+  private final SrvResolver dns;
+
+  public SrvDiscovery(SrvResolver dns) {
+    this.dns = dns;
+  }
+
+  /**
+   * Returns the settings with the members that DNS names. Settings without discovery are returned
+   * as they are.
+   *
+   * @throws StartException when there are no records, or none of them is this member's
+   */
+  public NodeConfig resolve(NodeConfig config) {
+    NodeConfig.Srv srv = config.cluster().srv();
+    if (srv == null) {
+      return config;
+    }
+    String suffix = srv.name().isEmpty() ? "" : "-" + srv.name();
+    List<URI> found = new ArrayList<>();
+    List<String> failures = new ArrayList<>();
+    found.addAll(lookUp("https", "_etcd-server-ssl" + suffix + "._tcp." + srv.domain(), failures));
+    found.addAll(lookUp("http", "_etcd-server" + suffix + "._tcp." + srv.domain(), failures));
+    if (found.isEmpty() && !failures.isEmpty()) {
+      throw new StartException("discovery-srv: " + String.join("; ", failures));
+    }
+    // As in etcd, one service is enough: some servers answer with an error for an unknown name.
+    failures.forEach(failure -> LOG.warn("discovery-srv: {}", failure));
+    if (found.isEmpty()) {
+      throw refuse(srv, "DNS has no records _etcd-server-ssl" + suffix + "._tcp or _etcd-server");
+    }
+    Map<String, List<URI>> members = new LinkedHashMap<>();
+    int others = 0;
+    for (URI url : found) {
+      boolean own =
+          config.urls().advertisePeer().stream().anyMatch(mine -> PeerUrls.isSame(mine, url));
+      if (config.name().equals(String.valueOf(others))) {
+        others++; // the others are numbered until they publish their names
+      }
+      String name = own ? config.name() : String.valueOf(others++);
+      members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);
+    }
+    if (!members.containsKey(config.name())) {
+      throw refuse(
+          srv,
+          "none of its records (%s) is one of initial-advertise-peer-urls (%s)"
+              .formatted(found, config.urls().advertisePeer()));
+    }
+    members.replaceAll((name, urls) -> List.copyOf(urls));
+    return config.withMembers(members);
+  }
+
+  private List<URI> lookUp(String scheme, String service, List<String> failures) {
+    List<URI> urls = new ArrayList<>();
+    try {
+      for (InetSocketAddress target : dns.resolve(service)) {
+        urls.add(new URI(scheme + "://" + target.getHostString() + ":" + target.getPort()));
+      }
+    } catch (IOException | URISyntaxException e) {
+      failures.add("cannot look up " + service + ": " + e.getMessage());
+      return List.of();
+    }
+    urls.sort(Comparator.comparing(URI::toString)); // DNS servers rotate the records
+    return urls;
+  }
+
+  private static StartException refuse(NodeConfig.Srv srv, String rule) {
+    return new StartException("discovery-srv: \"" + srv.domain() + "\": " + rule);
+  }
+}

@@ -1,0 +1,395 @@
+package io.mooring.member.datadir;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.base.StartException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The data directory of one member, locked while this object is open.
+ *
+ * <pre>
+ *   LOCK               held by the process that uses the directory
+ *   FORMAT             a copy of member/FORMAT, see {@link MemberFolder}
+ *   member/FORMAT      engine, versions and owner, see {@link FormatFile}; ends the first start
+ *   member/log/        segments of the log, or a link to wal-dir, see {@link LogDirectory}
+ *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
+ *   member/engine-1/   one generation of one engine
+ *   fixtures/          certificates of auto-tls and peer-auto-tls
+ * </pre>
+ *
+ * A first start writes FORMAT last. Where it exists, log and engine must exist, too: a member that
+ * has lost one of them is refused, and never taken for a new one.
+ *
+ * <p>A directory that is absent is created with mode 0700. An existing one keeps its mode and the
+ * files of others ({@code /srv}, a volume shared by a group), but everything that the member
+ * creates inside is private.
+ */
+public final class DataDirectory implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
+
+  /** Where a restore prepares the member of a directory that exists already. */
+  public static final String RESTORING = ".restoring";
+
+  private static final String LOCK = "LOCK";
+  private static final List<String> OWN_ENTRIES =
+      List.of(LOCK, FormatFile.COPY, MemberFolder.NAME, "fixtures");
+
+  private final Path root;
+  private final FileChannel lockChannel;
+  private final FormatFile format;
+  private final EngineGenerations engines;
+  private final boolean fresh;
+  private final Path log;
+
+  private DataDirectory(
+      Path root, FileChannel lockChannel, FormatFile wanted, @Nullable Path walDir)
+      throws IOException {
+    this.root = root;
+    this.lockChannel = lockChannel;
+    this.engines = new EngineGenerations(root);
+    FormatFile stored = MemberFolder.format(root);
+    LogDirectory logDirectory = new LogDirectory(root, walDir);
+    this.fresh = stored == null;
+    if (stored == null) {
+      this.format = wanted;
+      this.log = createMember(logDirectory);
+    } else {
+      stored.checkReadableBy(wanted, root);
+      checkEngine();
+      this.format = stored;
+      this.log = logDirectory.open(stored.identity());
+    }
+  }
+
+  /**
+   * Locks and opens a directory, and creates it if it is absent.
+   *
+   * @param wanted the format that a first start writes; later starts must use the same engine
+   * @throws StartException names the path and the remedy
+   */
+  public static DataDirectory open(Path path, FormatFile wanted) {
+    return open(path, wanted, null);
+  }
+
+  /**
+   * Locks and opens a directory, and creates it if it is absent.
+   *
+   * @param wanted the format that a first start writes; later starts must use the same engine
+   * @param walDir the place of the log, see {@link LogDirectory}. Null to leave it where it is,
+   *     which for a first start is inside the directory
+   * @throws StartException names the path and the remedy
+   */
+  public static DataDirectory open(Path path, FormatFile wanted, @Nullable Path walDir) {
+    Path root = path.toAbsolutePath().normalize();
+    try {
+      createOrCheck(root);
+      FileChannel lock = lock(root);
+      try {
+        return new DataDirectory(root, lock, wanted, walDir);
+      } catch (IOException | RuntimeException e) {
+        lock.close();
+        throw e;
+      }
+    } catch (IOException e) {
+      throw refuse(root, e);
+    }
+  }
+
+  /**
+   * Removes a directory that is not complete, and that no process has open. Has no effect if it
+   * does not exist.
+   */
+  public static void remove(Path root) throws IOException {
+    if (Files.isSymbolicLink(root)) {
+      throw refuse(root, "is a link; remove it");
+    }
+    if (Files.exists(root)) {
+      FileChannel held = lock(root);
+      try {
+        new EngineGenerations(root).remove(root);
+      } finally {
+        held.close();
+      }
+    }
+  }
+
+  /**
+   * Moves the member of one directory to another one that has none, atomically and durably.
+   *
+   * @param from is not open, and on the file system of {@code root}
+   */
+  public static void moveMember(Path from, Path root) throws IOException {
+    FileChannel held = lock(root);
+    try {
+      Files.move(
+          from.resolve(MemberFolder.NAME),
+          root.resolve(MemberFolder.NAME),
+          StandardCopyOption.ATOMIC_MOVE);
+      FormatFile.syncDirectory(root);
+    } finally {
+      held.close();
+    }
+  }
+
+  /** The directory itself, absolute. */
+  public Path root() {
+    return root;
+  }
+
+  /** Whether this is the first start. */
+  public boolean fresh() {
+    return fresh;
+  }
+
+  /** The stored format, or the one that this first start is going to write. */
+  public FormatFile format() {
+    return format;
+  }
+
+  /** Segments of the log. */
+  public Path log() {
+    return log;
+  }
+
+  /** The engine directories; {@code settle} must run before the live engine is opened. */
+  public EngineGenerations engines() {
+    return engines;
+  }
+
+  /**
+   * Ends a start whose log and engine fit the format. After a first start they must exist from now
+   * on.
+   */
+  public void seal() {
+    try {
+      if (fresh) {
+        engines.syncLive();
+        format.write(root.resolve(FormatFile.FILE));
+      }
+      completeFormatFiles();
+      Files.deleteIfExists(root.resolve(MemberFolder.FIRST_START));
+    } catch (IOException e) {
+      throw refuse(root, e);
+    }
+  }
+
+  /** One of the two files is enough for this start, which must also succeed on a full disk. */
+  private void completeFormatFiles() {
+    try {
+      if (!Files.exists(root.resolve(FormatFile.FILE))) {
+        format.write(root.resolve(FormatFile.FILE));
+      }
+      Path copy = root.resolve(FormatFile.COPY);
+      FormatFile copied = FormatFile.readIfValid(root, FormatFile.COPY);
+      if (copied == null && Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
+        LOG.warn(
+            "data-dir: {}: FORMAT is damaged or of another program, and is left alone; an older"
+                + " release needs a copy of member/FORMAT there",
+            root);
+      } else if (!format.equals(copied)) {
+        format.write(copy);
+      }
+    } catch (IOException e) {
+      LOG.warn("data-dir: {}: FORMAT is not copied: {}", root, reason(e));
+    }
+  }
+
+  /** Logs a warning, as etcd does, when other users may enter the directory. */
+  public void warnIfShared() {
+    try {
+      Set<PosixFilePermission> present = Files.getPosixFilePermissions(root);
+      if (!OwnerOnly.DIRECTORY.value().containsAll(present)) {
+        LOG.warn(
+            "data-dir: {}: its mode {} lets other users in; the files of this member are private,"
+                + " but a directory of mode 0700 is safer",
+            root,
+            PosixFilePermissions.toString(present));
+      }
+    } catch (IOException e) {
+      throw refuse(root, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      lockChannel.close();
+    } catch (IOException e) {
+      throw refuse(root, e);
+    }
+  }
+
+  /** Creates the directory if it is absent; refuses a wrong one before anything is written. */
+  private static void createOrCheck(Path root) throws IOException {
+    if (Files.exists(root) && !Files.isDirectory(root)) {
+      throw new NotDirectoryException(root.toString());
+    }
+    if (!Files.exists(root)) {
+      Files.createDirectories(root, OwnerOnly.DIRECTORY);
+    } else if (!Files.exists(root.resolve(FormatFile.COPY))) {
+      checkNothingPlanted(root);
+    }
+  }
+
+  /**
+   * In a directory that others can write to, another user could redirect or read the data of a new
+   * member through an entry with one of our names. Root and the directory's owner could anyway.
+   */
+  private static void checkNothingPlanted(Path root) throws IOException {
+    Set<PosixFilePermission> mode = Files.getPosixFilePermissions(root);
+    if (!mode.contains(PosixFilePermission.GROUP_WRITE)
+        && !mode.contains(PosixFilePermission.OTHERS_WRITE)) {
+      return;
+    }
+    for (String name : OWN_ENTRIES) {
+      Path entry = root.resolve(name);
+      if (Files.exists(entry, LinkOption.NOFOLLOW_LINKS)) {
+        Object owner = Files.getAttribute(entry, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+        if (!owner.equals(0)
+            && !owner.equals(Files.getAttribute(root, "unix:uid"))
+            && !owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
+          throw refuse(
+              root,
+              "others can write to it, and %s in it belongs to user %s; chown or remove that"
+                  .formatted(name, owner));
+        }
+      }
+    }
+  }
+
+  private static FileChannel lock(Path root) throws IOException {
+    FileChannel channel =
+        FileChannel.open(
+            root.resolve(LOCK),
+            Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+            OwnerOnly.FILE);
+    try {
+      FileLock lock = channel.tryLock();
+      if (lock != null) {
+        return channel;
+      }
+    } catch (OverlappingFileLockException e) {
+      // Another node in this process has the lock; the message below is the same.
+    }
+    channel.close();
+    throw refuse(root, "in use by another process, which holds its LOCK");
+  }
+
+  private void checkEngine() throws IOException {
+    if (!Files.exists(root.resolve("member/CURRENT"))) {
+      throw incomplete(root, "member/CURRENT");
+    }
+    if (!Files.isDirectory(engines.live())) {
+      throw incomplete(root, "member/" + engines.current());
+    }
+  }
+
+  /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
+  private Path createMember(LogDirectory logDirectory) throws IOException {
+    if (Files.exists(root.resolve(RESTORING).resolve(MemberFolder.NAME))) {
+      throw refuse(
+          root,
+          "a restore has not completed; repeat it, or remove " + RESTORING + " to start anew");
+    }
+    logDirectory.checkCreatable();
+    FormatFile former = FormatFile.readIfValid(root, FormatFile.COPY);
+    if (former != null) {
+      LOG.warn(
+          "data-dir: {}: the data of member {} has been removed; starting as a new member",
+          root,
+          Long.toHexString(former.identity().memberId()));
+      // It must be gone before the new folder has data, which it would seem to describe.
+      Files.delete(root.resolve(FormatFile.COPY));
+      FormatFile.syncDirectory(root);
+    }
+    Path member = root.resolve(MemberFolder.NAME);
+    if (!Files.isDirectory(member)) {
+      Files.createDirectory(member, OwnerOnly.DIRECTORY);
+    }
+    FormatFile.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
+    Path created = logDirectory.create();
+    engines.create();
+    FormatFile.syncDirectory(member);
+    FormatFile.syncDirectory(root);
+    syncParents(root);
+    return created;
+  }
+
+  /**
+   * Syncs the ancestors of a directory. This start or a command just before it may have created
+   * them, and a power failure would then remove the directory with all its data. Skips those on
+   * another file system, and those that this user cannot read or write.
+   */
+  static void syncParents(Path directory) throws IOException {
+    Path real = directory.toRealPath();
+    Object device = Files.getAttribute(real, "unix:dev");
+    for (Path parent = real.getParent(); parent != null; parent = parent.getParent()) {
+      try {
+        if (Files.isWritable(parent) && Files.getAttribute(parent, "unix:dev").equals(device)) {
+          FormatFile.syncDirectory(parent);
+        }
+      } catch (AccessDeniedException unreadable) {
+        LOG.debug("{} is not synced, since this user cannot read it", parent);
+      }
+    }
+  }
+
+  private static String reason(IOException e) {
+    if (e instanceof NotDirectoryException) {
+      return "is not a directory";
+    }
+    if (e instanceof AccessDeniedException denied) {
+      return "no permission for " + denied.getFile();
+    }
+    if (e instanceof FileSystemException fault) {
+      return "cannot use " + fault.getFile() + ": " + reason(fault);
+    }
+    return String.valueOf(e.getMessage());
+  }
+
+  /** Returns a text also for exceptions that have none, since their class is the reason. */
+  private static String reason(FileSystemException fault) {
+    @Nullable String why = fault.getReason();
+    if (why != null) {
+      return why;
+    }
+    return fault instanceof NoSuchFileException
+        ? "no such file or directory"
+        : fault.getClass().getSimpleName();
+  }
+
+  public static StartException refuse(Path root, String rule) {
+    return new StartException("data-dir: " + root + ": " + rule);
+  }
+
+  public static StartException refuse(Path root, IOException cause) {
+    return refuse(root, reason(cause));
+  }
+
+  /** Returns the refusal of a member that has lost a part. */
+  static StartException incomplete(Path root, String missing) {
+    return refuse(
+        root,
+        missing + " is missing, though this member was in use; put it back, or replace the member");
+  }
+}

@@ -1,0 +1,218 @@
+package io.mooring.member.datadir;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.raft.core.EntryId;
+import io.mooring.snapshot.EngineDirectories;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The engine directories of one member. A snapshot from another member is loaded into a new one,
+ * which replaces the live one when it is complete. Two small files make this safe against crashes:
+ *
+ * <pre>
+ *   CURRENT   "engine-1"                  the live one
+ *   INSTALL   "engine-2 index=7 term=3"   complete and durable; becomes the live one when the log
+ *                                         begins after that entry
+ *
+ *   on disk                               a start goes on with
+ *   engine-2, half loaded                 engine-1, and removes engine-2
+ *   INSTALL names engine-2                engine-1, and removes INSTALL and engine-2
+ *   the log begins after its entry        engine-2: CURRENT is written, the others are removed
+ *   CURRENT names engine-2                engine-2
+ * </pre>
+ */
+public final class EngineGenerations implements EngineDirectories {
+
+  private static final Logger LOG = LoggerFactory.getLogger(EngineGenerations.class);
+
+  private static final Pattern NAME = Pattern.compile("engine-([0-9]{1,18})");
+  private static final Pattern ANNOUNCED =
+      Pattern.compile("(engine-[0-9]{1,18}) index=([0-9]{1,19}) term=([0-9]{1,19})\\s*");
+
+  private final Path root;
+  private final Path member;
+  private final DirectorySync sync;
+
+  /** Makes creations and renames in a directory durable. */
+  interface DirectorySync {
+    void run(Path directory) throws IOException;
+  }
+
+  /** An engine that is complete, and the last entry that its state contains. */
+  private record Announced(String name, EntryId last) {}
+
+  public EngineGenerations(Path root) {
+    this(root, FormatFile::syncDirectory);
+  }
+
+  /** For tests that watch the syncs. */
+  public EngineGenerations(Path root, DirectorySync sync) {
+    this.root = root;
+    this.member = root.resolve("member");
+    this.sync = sync;
+  }
+
+  /** Creates the first engine directory. */
+  public void create() throws IOException {
+    Files.createDirectories(member.resolve("engine-1"), OwnerOnly.DIRECTORY);
+    write("CURRENT", "engine-1\n");
+  }
+
+  /**
+   * Makes the names of the live engine's files durable. An engine syncs what is in its files, but
+   * LMDB never syncs the directory in which it has created them.
+   */
+  void syncLive() throws IOException {
+    sync.run(live());
+  }
+
+  /** Returns the size of the live engine's files. To be called before the engine is open. */
+  public long liveBytes() throws IOException {
+    try (Stream<Path> files = Files.list(live())) {
+      return files.mapToLong(file -> file.toFile().length()).sum();
+    } catch (NoSuchFileException missing) {
+      return 0; // opening the engine reports it
+    }
+  }
+
+  /** Returns the name of the live engine. */
+  public String current() throws IOException {
+    String name = Files.readString(member.resolve("CURRENT")).strip();
+    if (!NAME.matcher(name).matches()) {
+      throw DataDirectory.refuse(root, "member/CURRENT names no engine generation");
+    }
+    return name;
+  }
+
+  /**
+   * Completes or undoes an installation that a crash has interrupted, and removes all other
+   * engines. Called at start.
+   *
+   * @param logBeginning the entry after which the log begins, if a snapshot has replaced the log
+   */
+  public void settle(EntryId logBeginning) throws IOException {
+    Announced announced = announced();
+    if (announced != null) {
+      if (announced.last.equals(logBeginning)) {
+        if (!Files.isDirectory(member.resolve(announced.name))) {
+          throw DataDirectory.refuse(
+              root,
+              "member/" + announced.name + " is missing, though the log begins after its state");
+        }
+        LOG.info(
+            "completing the installation of {}, with the state at {}",
+            announced.name,
+            announced.last);
+        adopt();
+      } else {
+        Files.delete(member.resolve("INSTALL"));
+        sync.run(member);
+      }
+    }
+    remove(member.resolve("incoming")); // older versions stored a snapshot there
+    for (String name : names()) {
+      if (!name.equals(current())) {
+        LOG.info("removing {}, which is not in use", name);
+        remove(member.resolve(name));
+      }
+    }
+  }
+
+  @Override
+  public long freeBytes() throws IOException {
+    return Files.getFileStore(member).getUsableSpace();
+  }
+
+  @Override
+  public Path live() throws IOException {
+    return member.resolve(current());
+  }
+
+  @Override
+  public Path prepareNext() throws IOException {
+    long newest = names().stream().mapToLong(EngineGenerations::number).max().orElse(0);
+    Path next = member.resolve("engine-" + (newest + 1));
+    Files.createDirectory(next, OwnerOnly.DIRECTORY);
+    sync.run(member);
+    return next;
+  }
+
+  @Override
+  public void announce(EntryId last) throws IOException {
+    String live = current();
+    String next =
+        names().stream()
+            .max(Comparator.comparingLong(EngineGenerations::number))
+            .filter(name -> number(name) > number(live))
+            .orElseThrow(() -> new IOException("no engine was prepared beside " + live));
+    sync.run(member.resolve(next)); // see syncLive
+    write("INSTALL", next + " index=" + last.index() + " term=" + last.term() + "\n");
+  }
+
+  @Override
+  public void adopt() throws IOException {
+    Announced announced = announced();
+    if (announced == null) {
+      throw new IOException("no engine was announced");
+    }
+    write("CURRENT", announced.name + "\n");
+    Files.delete(member.resolve("INSTALL"));
+    sync.run(member);
+  }
+
+  @Override
+  public void remove(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return;
+    }
+    List<Path> all;
+    try (Stream<Path> below = Files.walk(directory)) {
+      all = below.sorted(Comparator.reverseOrder()).toList();
+    }
+    for (Path path : all) {
+      Files.delete(path);
+    }
+  }
+
+  private @Nullable Announced announced() throws IOException {
+    Path file = member.resolve("INSTALL");
+    if (!Files.exists(file)) {
+      return null;
+    }
+    Matcher line = ANNOUNCED.matcher(Files.readString(file));
+    if (!line.matches()) {
+      throw DataDirectory.refuse(root, "member/INSTALL is damaged");
+    }
+    EntryId last = new EntryId(Long.parseLong(line.group(2)), Long.parseLong(line.group(3)));
+    return new Announced(line.group(1), last);
+  }
+
+  private List<String> names() throws IOException {
+    try (Stream<Path> files = Files.list(member)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> NAME.matcher(name).matches())
+          .toList();
+    }
+  }
+
+  private static long number(String name) {
+    return Long.parseLong(name.substring("engine-".length()));
+  }
+
+  private void write(String file, String text) throws IOException {
+    FormatFile.replace(member.resolve(file), text.getBytes(StandardCharsets.UTF_8));
+  }
+}

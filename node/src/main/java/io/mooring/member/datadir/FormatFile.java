@@ -1,0 +1,185 @@
+package io.mooring.member.datadir;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.base.StartException;
+import io.mooring.base.Version;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file FORMAT, which says which engine and which member a data directory belongs to. It is text
+ * with one {@code key=value} on each line:
+ *
+ * <pre>
+ *   product=mooring
+ *   format=1              version of the directory's layout and of the log
+ *   engine=lmdb
+ *   engine-format=1       version of what the engine writes
+ *   cluster-id=cdf818194e3a8c32
+ *   member-id=8e9e05c52164694d
+ *   written-by=0.1.0
+ * </pre>
+ *
+ * @param format version of the directory's layout
+ * @param engine name of the storage engine
+ * @param engineFormat version of the engine's files
+ * @param identity cluster and member
+ * @param writtenBy release of Mooring that has created the directory
+ */
+public record FormatFile(
+    int format, String engine, int engineFormat, Identity identity, String writtenBy) {
+
+  /** Version of the layout that this release writes. */
+  static final int FORMAT = 1;
+
+  /** Its path in the data directory. */
+  static final String FILE = "member/FORMAT";
+
+  /** The path of its copy, see {@link MemberFolder}. */
+  static final String COPY = "FORMAT";
+
+  private static final int MAX_BYTES = 4096;
+
+  /** Returns the format of a new directory. */
+  public static FormatFile of(String engine, int engineFormat, Identity identity) {
+    return new FormatFile(FORMAT, engine, engineFormat, identity, Version.MOORING);
+  }
+
+  /**
+   * Reads a file that may also be missing, damaged or of another program.
+   *
+   * @return null in those cases
+   */
+  static @Nullable FormatFile readIfValid(Path root, String name) {
+    try {
+      return Files.isRegularFile(root.resolve(name)) ? read(root, name) : null;
+    } catch (IOException | StartException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Reads {@link #FILE} or {@link #COPY}.
+   *
+   * @throws StartException names the damage
+   */
+  static FormatFile read(Path root, String name) throws IOException {
+    Path file = root.resolve(name);
+    if (Files.size(file) > MAX_BYTES) {
+      throw DataDirectory.refuse(root, name + " is not a file of Mooring");
+    }
+    Map<String, String> values = new LinkedHashMap<>();
+    for (String line : Files.readString(file, StandardCharsets.ISO_8859_1).lines().toList()) {
+      int equals = line.indexOf('=');
+      if (equals > 0) {
+        values.put(line.substring(0, equals), line.substring(equals + 1));
+      }
+    }
+    if (!"mooring".equals(values.get("product"))) {
+      throw DataDirectory.refuse(root, name + " is not a file of Mooring");
+    }
+    try {
+      return new FormatFile(
+          Integer.parseInt(required(values, "format")),
+          required(values, "engine"),
+          Integer.parseInt(required(values, "engine-format")),
+          new Identity(
+              Long.parseUnsignedLong(required(values, "cluster-id"), 16),
+              Long.parseUnsignedLong(required(values, "member-id"), 16)),
+          values.getOrDefault("written-by", "unknown"));
+    } catch (IllegalArgumentException e) {
+      throw DataDirectory.refuse(root, name + " is damaged: " + e.getMessage());
+    }
+  }
+
+  /** Refuses a directory of another engine or a newer format. */
+  void checkReadableBy(FormatFile wanted, Path root) {
+    if (format > wanted.format) {
+      throw DataDirectory.refuse(
+          root,
+          "format %d written by Mooring %s, this is Mooring %s, which reads up to format %d"
+              .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
+    }
+    if (!engine.equals(wanted.engine)) {
+      throw DataDirectory.refuse(
+          root,
+          "written by engine %s, this start asks for %s; leave out storage-engine, or set it to %s"
+              .formatted(engine, wanted.engine, engine));
+    }
+    if (engineFormat > wanted.engineFormat) {
+      throw DataDirectory.refuse(
+          root,
+          "%s format %d written by Mooring %s, this is Mooring %s, which reads up to format %d"
+              .formatted(engine, engineFormat, writtenBy, wanted.writtenBy, wanted.engineFormat));
+    }
+  }
+
+  /** Writes the file atomically and durably. */
+  void write(Path file) throws IOException {
+    String text =
+        """
+        product=mooring
+        format=%d
+        engine=%s
+        engine-format=%d
+        cluster-id=%s
+        member-id=%s
+        written-by=%s
+        """
+            .formatted(
+                format,
+                engine,
+                engineFormat,
+                Long.toHexString(identity.clusterId()),
+                Long.toHexString(identity.memberId()),
+                writtenBy);
+    replace(file, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Replaces a file atomically and durably: writes a new one, syncs it and renames it. */
+  static void replace(Path file, byte[] content) throws IOException {
+    Path fresh = file.resolveSibling(file.getFileName() + ".tmp");
+    Files.deleteIfExists(fresh);
+    try (FileChannel channel =
+        FileChannel.open(
+            fresh,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            OwnerOnly.FILE)) {
+      ByteBuffer bytes = ByteBuffer.wrap(content);
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      channel.force(true);
+    }
+    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+    Path parent = file.getParent();
+    if (parent != null) {
+      syncDirectory(parent);
+    }
+  }
+
+  /** Makes creations and renames in a directory durable. */
+  public static void syncDirectory(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  private static String required(Map<String, String> values, String key) {
+    String value = values.get(key);
+    if (value == null) {
+      throw new IllegalArgumentException(key + " is missing");
+    }
+    return value;
+  }
+}

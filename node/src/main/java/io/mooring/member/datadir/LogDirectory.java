@@ -1,0 +1,230 @@
+package io.mooring.member.datadir;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.base.StartException;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.RealFileStore;
+import io.mooring.log.SegmentLog;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The place of the log: the directory {@code member/log}, or {@code wal-dir}, to which {@code
+ * member/log} is then a link. That directory may hold files of others, too.
+ *
+ * <p>As in etcd, the setting says where the log is. But a member must never choose between two
+ * logs, since the older one lacks votes and entries that it has confirmed:
+ *
+ * <pre>
+ *   member/log             wal-dir              a start
+ *   has no log             has the log          links it
+ *   a directory with it    none, or a copy      moves the log there
+ *   a link to it           none                 is refused: a copy of the member may share it
+ *   has it                 has another          is refused
+ * </pre>
+ */
+public final class LogDirectory {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
+
+  /** A file on its way to {@code wal-dir}. The log knows the name as one of its temporary files. */
+  private static final String COPYING = "first.tmp";
+
+  private final Path root;
+  private final Path entry;
+  private final @Nullable Path walDir;
+
+  /**
+   * Describes the log of a data directory.
+   *
+   * @param walDir the setting; null for wherever {@code member/log} leads
+   */
+  LogDirectory(Path root, @Nullable Path walDir) {
+    this.root = root;
+    this.entry = root.resolve("member/log");
+    Path absolute = walDir == null ? null : walDir.toAbsolutePath().normalize();
+    this.walDir = entry.equals(absolute) ? null : absolute;
+  }
+
+  /** Refuses a {@code wal-dir} that a new member cannot use. */
+  public static void checkUnused(Path walDir) throws IOException {
+    if (Files.exists(walDir) && !Files.isDirectory(walDir)) {
+      throw refuse(walDir, "is not a directory");
+    }
+    if (holdsLog(walDir)) {
+      throw refuse(
+          walDir,
+          "holds the log of another or an earlier member; put back its data directory, or remove"
+              + " the log (*.seg and CLEAN) to start anew");
+    }
+  }
+
+  /** Refuses a first start that would meet another log. Changes nothing. */
+  void checkCreatable() throws IOException {
+    if (walDir != null && !isLinked(walDir)) {
+      checkUnused(walDir);
+    }
+  }
+
+  /** Prepares the place for a first start, or for the repetition of one that was killed. */
+  Path create() throws IOException {
+    if (walDir == null) {
+      createPrivate(entry);
+    } else if (!isLinked(walDir)) {
+      moveOrLink(walDir);
+    }
+    return entry.toRealPath();
+  }
+
+  /** Finds the log of a member that has started before, and brings it to {@code wal-dir}. */
+  Path open(Identity owner) throws IOException {
+    if (walDir != null && !isLinked(walDir) && (holdsLog(walDir) || holdsLog(entry))) {
+      checkOwner(walDir, owner);
+      moveOrLink(walDir);
+    }
+    if (!Files.exists(entry)) {
+      throw DataDirectory.incomplete(root, "member/log" + target());
+    }
+    if (!holdsLog(entry)) {
+      throw DataDirectory.incomplete(root, "every segment of member/log" + target());
+    }
+    removeMoved();
+    return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
+  }
+
+  private String target() throws IOException {
+    return Files.isSymbolicLink(entry) ? " (in " + Files.readSymbolicLink(entry) + ")" : "";
+  }
+
+  private boolean isLinked(Path place) throws IOException {
+    return Files.exists(place) && Files.exists(entry) && Files.isSameFile(place, entry);
+  }
+
+  private static void checkOwner(Path place, Identity owner) throws IOException {
+    if (holdsLog(place)) {
+      try {
+        SegmentLog.checkOwner(
+            new RealFileStore(place), LogConfig.of(owner.clusterId(), owner.memberId(), () -> 0));
+      } catch (LogException e) {
+        throw refuse(place, String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  /** After a crash at any step, the next start finds the whole log and goes on from there. */
+  private void moveOrLink(Path place) throws IOException {
+    if (place.startsWith(entry)) {
+      throw refuse(place, "must not be inside of " + entry);
+    }
+    boolean moves = holdsLog(entry);
+    if (moves) {
+      checkMovable(place);
+    }
+    createPrivate(place);
+    DataDirectory.syncParents(place);
+    if (moves) {
+      LOG.info("wal-dir: moving the log from {} to {}", entry, place);
+      copyTo(place);
+    }
+    Path member = root.resolve(MemberFolder.NAME);
+    if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+      Files.move(entry, moved(), StandardCopyOption.ATOMIC_MOVE);
+    } else {
+      Files.deleteIfExists(entry);
+    }
+    Files.createSymbolicLink(entry, place);
+    FormatFile.syncDirectory(member);
+    removeMoved();
+  }
+
+  private void checkMovable(Path place) throws IOException {
+    Path present = entry.toRealPath();
+    boolean copy = true;
+    for (String name : files(place)) {
+      Path original = entry.resolve(name);
+      copy &= Files.exists(original) && Files.mismatch(original, place.resolve(name)) < 0;
+    }
+    if (!copy) {
+      throw refuse(
+          place,
+          "holds a log, but the log of this member is in %s; remove the one that is out of date"
+              .formatted(present));
+    }
+    if (Files.isSymbolicLink(entry)) {
+      throw refuse(
+          place,
+          "the log of this member is in %s; move its files here, or copy them and remove %s"
+              .formatted(present, entry));
+    }
+  }
+
+  private void copyTo(Path place) throws IOException {
+    Path copying = place.resolve(COPYING);
+    for (String name : files(entry)) {
+      Files.copy(entry.resolve(name), copying, StandardCopyOption.REPLACE_EXISTING);
+      try (FileChannel file = FileChannel.open(copying, StandardOpenOption.WRITE)) {
+        file.force(true);
+      }
+      Files.move(copying, place.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    }
+    FormatFile.syncDirectory(place);
+  }
+
+  private Path moved() {
+    return entry.resolveSibling("log.moved");
+  }
+
+  /** Removes the former directory of a log that has moved, unless it has files of others. */
+  private void removeMoved() throws IOException {
+    if (!Files.isDirectory(moved())) {
+      return;
+    }
+    List<String> names = names(moved());
+    List<String> own =
+        names.stream().filter(n -> SegmentLog.isFile(n) || SegmentLog.isTemporary(n)).toList();
+    for (String name : own) {
+      Files.delete(moved().resolve(name));
+    }
+    if (own.size() == names.size()) {
+      Files.delete(moved());
+    }
+  }
+
+  private static boolean holdsLog(Path directory) throws IOException {
+    return Files.isDirectory(directory) && SegmentLog.exists(new RealFileStore(directory));
+  }
+
+  private static List<String> files(Path directory) throws IOException {
+    return names(directory).stream().filter(SegmentLog::isFile).toList();
+  }
+
+  private static List<String> names(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
+    }
+  }
+
+  private static void createPrivate(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) { // creating fails where a link to a directory stands
+      Files.createDirectories(directory, OwnerOnly.DIRECTORY);
+    }
+  }
+
+  private static StartException refuse(Path walDir, String rule) {
+    return new StartException("wal-dir: " + walDir + ": " + rule);
+  }
+}

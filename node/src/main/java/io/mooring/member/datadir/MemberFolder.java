@@ -1,0 +1,93 @@
+package io.mooring.member.datadir;
+
+import io.mooring.config.NodeConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out what the folder {@code member} of a data directory holds, without changing it.
+ *
+ * <p>As in etcd, this folder alone is the member: runbooks delete it to begin anew, and replace it
+ * by one that was restored elsewhere. So {@code member/FORMAT} counts. The FORMAT beside the folder
+ * is a copy for releases that read only that one, and counts only for a folder that they created.
+ */
+public final class MemberFolder {
+
+  public static final String NAME = "member";
+
+  /** Distinguishes a first start that was killed from a member that has lost its FORMAT. */
+  static final String FIRST_START = NAME + "/FIRST-START";
+
+  private static final Pattern OWN_ENTRY = Pattern.compile("CURRENT|INSTALL|log|engine-[0-9]+");
+
+  private MemberFolder() {}
+
+  /**
+   * Returns the format of the member in a data directory; null if no first start has completed.
+   *
+   * @throws io.mooring.base.StartException if there is data whose format is not known
+   */
+  public static @Nullable FormatFile format(Path path) {
+    Path root = path.toAbsolutePath().normalize();
+    try {
+      return read(root);
+    } catch (IOException e) {
+      throw DataDirectory.refuse(root, e);
+    }
+  }
+
+  /** Returns the engine of a start: the one that is set, or else the one that wrote the data. */
+  public static String engine(NodeConfig config) {
+    FormatFile stored = config.disk().engineGiven() ? null : format(config.dataDir());
+    return stored == null ? config.engine() : stored.engine();
+  }
+
+  private static @Nullable FormatFile read(Path root) throws IOException {
+    FormatFile copy = FormatFile.readIfValid(root, FormatFile.COPY);
+    if (copy != null && copy.format() > FormatFile.FORMAT) {
+      return copy; // a newer layout may keep its data elsewhere
+    }
+    Path member = root.resolve(NAME);
+    if (Files.isSymbolicLink(member) && !Files.exists(member)) {
+      throw DataDirectory.refuse(
+          root, "member is a link to " + Files.readSymbolicLink(member) + ", which is missing");
+    }
+    if (Files.exists(root.resolve(FormatFile.FILE))) {
+      return FormatFile.read(root, FormatFile.FILE);
+    }
+    if (!holdsData(member)) {
+      return null;
+    }
+    if (copy != null || Files.exists(root.resolve(FIRST_START))) {
+      return copy;
+    }
+    if (Files.exists(root.resolve(FormatFile.COPY), LinkOption.NOFOLLOW_LINKS)) {
+      return FormatFile.read(root, FormatFile.COPY); // names the damage
+    }
+    throw DataDirectory.refuse(
+        root,
+        "FORMAT is missing, though member holds data; copy it from the data directory that member"
+            + " comes from, or remove member to start anew");
+  }
+
+  private static boolean holdsData(Path member) throws IOException {
+    if (!Files.isDirectory(member)) {
+      return false;
+    }
+    try (Stream<Path> entries = Files.list(member)) {
+      return entries.anyMatch(
+          entry -> OWN_ENTRY.matcher(entry.getFileName().toString()).matches() && !isEmpty(entry));
+    }
+  }
+
+  /** An installer may have created a directory for the log in advance. */
+  private static boolean isEmpty(Path entry) {
+    String[] names = entry.toFile().list();
+    return names != null && names.length == 0;
+  }
+}

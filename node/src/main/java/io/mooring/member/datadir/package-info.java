@@ -1,0 +1,7 @@
+/**
+ * The data directory of a member: its lock, its format, and the places of log and engine. Internal.
+ */
+@NullMarked
+package io.mooring.member.datadir;
+
+import org.jspecify.annotations.NullMarked;

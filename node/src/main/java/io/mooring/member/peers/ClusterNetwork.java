@@ -1,0 +1,224 @@
+package io.mooring.member.peers;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.Check;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.machine.View;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.member.ConsensusSettings;
+import io.mooring.member.InternalListeners;
+import io.mooring.member.MemberCore;
+import io.mooring.net.http.VersionPage;
+import io.mooring.peer.PeerAddresses;
+import io.mooring.peer.PeerConfig;
+import io.mooring.peer.PeerEndpoint;
+import io.mooring.peer.PeerEvents;
+import io.mooring.peer.PeerIdentity;
+import io.mooring.peer.PeerMeter;
+import io.mooring.peer.PeerNetwork;
+import io.mooring.peer.SnapshotSink;
+import io.mooring.peer.SnapshotSource;
+import io.mooring.raft.RaftDriver;
+import io.mooring.raft.RaftVerticle;
+import io.mooring.raft.core.Message;
+import io.mooring.service.LeaderClient;
+import io.mooring.service.MemberInfo;
+import io.mooring.snapshot.SnapshotService;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerRequest;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects Raft with the other members: messages and snapshots in both directions, and the member
+ * table that says which links there are. Messages of Raft go out through {@link #send(List)}, those
+ * of other members come in through {@link #received(List, long)}.
+ *
+ * <p>Runs on the event loop that it shares with Raft, except where a method says otherwise.
+ */
+public final class ClusterNetwork
+    implements RaftVerticle.Network, PeerEvents, SnapshotService.Carrier {
+
+  private final MemberCore core;
+  private final VertxLoop peerLoop;
+  private final LeaderRequestHandler leaderRequests;
+  private final PeerNetwork network;
+  private final VersionPage version;
+
+  /** The driver needs this network for its construction, so it is set afterwards. */
+  private @Nullable RaftDriver raft;
+
+  /** The member table that the links correspond to. Belongs to the apply thread once that runs. */
+  private @Nullable MemberTable followed;
+
+  private volatile @Nullable InternalListeners listeners;
+
+  /** Builds the network; it connects and binds nothing before {@link #start}. */
+  public ClusterNetwork(MemberCore core, VertxLoop raftLoop) {
+    this.core = core;
+    this.peerLoop = core.loops().peer();
+    NodeConfig config = core.config();
+    MemberInfo info = core.info();
+    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, core.apply()::view);
+    this.version = new VersionPage(info);
+    this.network =
+        new PeerNetwork(
+            raftLoop,
+            peerLoop,
+            new PeerIdentity(
+                info.clusterId(),
+                info.memberId(),
+                info.ownVersion(),
+                new SecureRandom().nextLong() | 1,
+                config.urls().advertisePeer(),
+                core.tls().peers()),
+            PeerConfig.of(
+                ConsensusSettings.MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs()),
+            this,
+            leaderRequests);
+  }
+
+  /**
+   * Connects the other side, before the start.
+   *
+   * @param driver takes the messages of other members
+   * @param snapshots takes the snapshots that they send
+   */
+  public void connect(RaftDriver driver, SnapshotSink snapshots) {
+    raft = driver;
+    network.receiveSnapshots(snapshots);
+  }
+
+  /** Uses the members that the settings or a probe name, until the member table has some. */
+  @Override
+  public Future<Void> start() {
+    List<Member> known = core.storage().bootstrap().members();
+    if (known.isEmpty()) {
+      follow(core.apply().view());
+    } else {
+      network.update(new PeerAddresses(urls(known), Set.of()));
+    }
+    return InternalListeners.start(
+            peerLoop, core.config().urls().listenPeer(), core.tls().peers(), this::handle)
+        .onSuccess(bound -> listeners = bound)
+        .mapEmpty();
+  }
+
+  /** Runs on the peer loop. */
+  private void handle(HttpServerRequest request) {
+    if (PeerEndpoint.serves(request)) {
+      network.endpoint().handle(request);
+    } else if (VersionPage.PATH.equals(request.path())) {
+      version.handle(request);
+    } else {
+      InternalListeners.notFound(request);
+    }
+  }
+
+  @Override
+  public void follow(View view) {
+    MemberTable table = view.members();
+    if (table != followed && !table.voters().isEmpty()) {
+      followed = table;
+      network.update(new PeerAddresses(urls(table.list()), table.removed()));
+    }
+  }
+
+  @Override
+  public Future<Void> close() {
+    InternalListeners bound = listeners;
+    return bound == null ? network.close() : bound.close().eventually(network::close);
+  }
+
+  // From Raft to other members.
+
+  @Override
+  public void send(List<Message> messages) {
+    network.send(messages);
+  }
+
+  @Override
+  public long connectedNs(long memberId) {
+    return network.connectedForNs(memberId);
+  }
+
+  @Override
+  public void send(long memberId, long term, SnapshotSource source) {
+    network.sendSnapshot(memberId, term, source, () -> raft().snapshotSent(memberId));
+  }
+
+  @Override
+  public void cancelSends() {
+    network.cancelSnapshots("this member does not lead any more");
+  }
+
+  // From other members to Raft.
+
+  @Override
+  public boolean received(List<Message> messages, long bytes) {
+    return raft().received(messages, bytes);
+  }
+
+  /** Runs on the peer loop. */
+  @Override
+  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+    return raft().received(caller, snapshot);
+  }
+
+  @Override
+  public void unreachable(long memberId) {
+    raft().unreachable(memberId);
+  }
+
+  @Override
+  public void seemsDown(long memberId) {
+    raft().seemsDown(memberId);
+  }
+
+  @Override
+  public void removed() {
+    core.removed();
+  }
+
+  @Override
+  public String name(long memberId) {
+    return core.names().of(memberId);
+  }
+
+  /** Answers the requests of other members, some of them only while this member leads. */
+  public LeaderRequestHandler leaderRequests() {
+    return leaderRequests;
+  }
+
+  /** Returns a client for requests to a leader that is another member. Any thread. */
+  public LeaderClient leaderClient() {
+    return new RemoteLeaderClient(network);
+  }
+
+  /** The traffic with each member, by its id. Any thread. */
+  public Map<Long, PeerMeter> meters() {
+    return network.meters();
+  }
+
+  private RaftDriver raft() {
+    return Check.present(raft, "the network is not connected with Raft");
+  }
+
+  private static Map<Long, List<URI>> urls(List<Member> members) {
+    Map<Long, List<URI>> urls = new HashMap<>();
+    for (Member member : members) {
+      List<URI> reachable = PeerAddresses.reachable(member.getPeerURLsList());
+      if (!reachable.isEmpty()) {
+        urls.put(member.getID(), reachable);
+      }
+    }
+    return urls;
+  }
+}

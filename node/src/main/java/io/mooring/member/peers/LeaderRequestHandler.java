@@ -1,0 +1,126 @@
+package io.mooring.member.peers;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.LeaderAnswer;
+import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Caller;
+import io.mooring.peer.PeerRequestHandler;
+import io.mooring.raft.Consensus;
+import io.mooring.service.CallContext;
+import io.mooring.service.ClusterService;
+import io.mooring.service.Credentials;
+import io.mooring.service.MemberInfo;
+import io.vertx.core.Future;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Responds to requests of other members. A description of the cluster is available from the start;
+ * requests to the leader (renew leases, promote a learner) are refused until this member serves and
+ * leads. Runs on the peer loop, so the renewals of followers take no time from Raft.
+ */
+public final class LeaderRequestHandler implements PeerRequestHandler {
+
+  private final Loop loop;
+  private final MemberInfo member;
+  private final Supplier<View> view;
+
+  /** Null until this member serves. */
+  private volatile @Nullable Services services;
+
+  private record Services(Consensus consensus, LeaseExpiry leases, ClusterService cluster) {}
+
+  LeaderRequestHandler(Loop loop, MemberInfo member, Supplier<View> view) {
+    this.loop = loop;
+    this.member = member;
+    this.view = view;
+  }
+
+  /** Accepts requests to the leader from now on. Any thread. */
+  public void open(Consensus consensus, LeaseExpiry leases, ClusterService cluster) {
+    services = new Services(consensus, leases, cluster);
+  }
+
+  @Override
+  public ClusterDescription describe() {
+    View current = view.get();
+    return ClusterDescription.newBuilder()
+        .setClusterId(member.clusterId())
+        .setAppliedIndex(current.appliedIndex())
+        .addAllMembers(current.members().list())
+        .build();
+  }
+
+  @Override
+  public Future<LeaderAnswer> answer(LeaderAsk request, long deadlineNs) {
+    Services present = services;
+    boolean leads = present != null && present.consensus.status().leaderId() == member.memberId();
+    if (present == null || !leads) {
+      return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
+    }
+    return answer(present, request, deadlineNs)
+        .recover(
+            cause ->
+                cause instanceof EtcdException refused
+                    ? Future.succeededFuture(refusal(refused.error()))
+                    : Future.failedFuture(cause));
+  }
+
+  private Future<LeaderAnswer> answer(Services leader, LeaderAsk request, long deadlineNs) {
+    return switch (request.getBodyCase()) {
+      case RENEW_LEASES -> {
+        long[] ids =
+            request.getRenewLeases().getIdsList().stream().mapToLong(Long::longValue).toArray();
+        yield leader.leases.renew(loop, ids).map(LeaderRequestHandler::renewed);
+      }
+      case REST_OF_LEASE ->
+          leader
+              .leases
+              .remainingNs(loop, request.getRestOfLease().getId())
+              .map(LeaderRequestHandler::rest);
+      case PROMOTE_LEARNER -> {
+        LeaderAsk.PromoteLearner promote = request.getPromoteLearner();
+        Credentials credentials =
+            Credentials.of(new Caller(promote.getUser(), promote.getAuthRevision()));
+        CallContext context = new CallContext(loop, deadlineNs, credentials, false);
+        yield leader
+            .cluster
+            .promoteHere(context, promote.getRequest())
+            .map(LeaderRequestHandler::promoted);
+      }
+      case BODY_NOT_SET -> Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
+    };
+  }
+
+  private static LeaderAnswer renewed(long[] ttls) {
+    LeaderAnswer.Renewed.Builder renewed = LeaderAnswer.Renewed.newBuilder();
+    for (long ttl : ttls) {
+      renewed.addTtlSeconds(ttl);
+    }
+    return LeaderAnswer.newBuilder().setRenewed(renewed).build();
+  }
+
+  private static LeaderAnswer rest(long remainingNs) {
+    return LeaderAnswer.newBuilder()
+        .setRest(LeaderAnswer.Rest.newBuilder().setRemainingNs(remainingNs))
+        .build();
+  }
+
+  private static LeaderAnswer promoted(MemberPromoteResponse response) {
+    return LeaderAnswer.newBuilder().setPromoted(response).build();
+  }
+
+  private static LeaderAnswer refusal(WireError error) {
+    return LeaderAnswer.newBuilder()
+        .setRefusal(
+            LeaderAnswer.Refusal.newBuilder().setCode(error.code().number()).setText(error.text()))
+        .build();
+  }
+}

@@ -1,0 +1,99 @@
+package io.mooring.member.peers;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.MemberPromoteRequest;
+import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.LeaderAnswer;
+import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Caller;
+import io.mooring.peer.PeerNetwork;
+import io.mooring.service.LeaderClient;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+
+/**
+ * Sends requests to a leader that is another member, over the network between members. {@link
+ * LeaderRequestHandler} is the other end. Any thread.
+ */
+final class RemoteLeaderClient implements LeaderClient {
+
+  private final PeerNetwork network;
+
+  RemoteLeaderClient(PeerNetwork network) {
+    this.network = network;
+  }
+
+  @Override
+  public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
+    LeaderAsk.RenewLeases.Builder renew = LeaderAsk.RenewLeases.newBuilder();
+    LongStream.of(ids).forEach(renew::addIds);
+    LeaderAsk message = LeaderAsk.newBuilder().setRenewLeases(renew).build();
+    return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getRenewed)
+        .compose(
+            renewed -> {
+              List<Long> ttls = renewed.getTtlSecondsList();
+              return ttls.size() == ids.length
+                  ? Future.succeededFuture(ttls.stream().mapToLong(Long::longValue).toArray())
+                  : Future.failedFuture(EtcdError.TIMEOUT.exception());
+            });
+  }
+
+  @Override
+  public Future<Long> remainingNs(Loop loop, long leaderId, long leaseId, long timeoutNs) {
+    LeaderAsk message =
+        LeaderAsk.newBuilder()
+            .setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(leaseId))
+            .build();
+    return send(loop, leaderId, message, timeoutNs, answer -> answer.getRest().getRemainingNs());
+  }
+
+  @Override
+  public Future<MemberPromoteResponse> promote(
+      Loop loop, long leaderId, Caller caller, MemberPromoteRequest request, long timeoutNs) {
+    LeaderAsk message =
+        LeaderAsk.newBuilder()
+            .setPromoteLearner(
+                LeaderAsk.PromoteLearner.newBuilder()
+                    .setRequest(request)
+                    .setUser(caller.user())
+                    .setAuthRevision(caller.authRevision()))
+            .build();
+    return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getPromoted);
+  }
+
+  private <T> Future<T> send(
+      Loop loop, long leaderId, LeaderAsk message, long timeoutNs, Function<LeaderAnswer, T> part) {
+    return network
+        .ask(loop, leaderId, message, timeoutNs)
+        .compose(
+            answer ->
+                answer.hasRefusal()
+                    ? Future.failedFuture(refusal(answer.getRefusal()).exception())
+                    : Future.succeededFuture(part.apply(answer)));
+  }
+
+  /**
+   * Returns the error of a refusal. Errors after which the caller tries the next leader are
+   * recognized by their text; all others go to the client with code and text.
+   */
+  private static WireError refusal(LeaderAnswer.Refusal refusal) {
+    for (WireError known :
+        List.of(EtcdError.NOT_LEADER, EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER)) {
+      if (known.text().equals(refusal.getText())) {
+        return known;
+      }
+    }
+    for (Code code : Code.values()) {
+      if (code.number() == refusal.getCode()) {
+        return new TransportError(code, refusal.getText());
+      }
+    }
+    return new TransportError(Code.UNKNOWN, refusal.getText());
+  }
+}

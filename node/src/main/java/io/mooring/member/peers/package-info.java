@@ -1,0 +1,8 @@
+/**
+ * Connects a member's Raft and services with the other members, over the package {@code peer}.
+ * Internal.
+ */
+@NullMarked
+package io.mooring.member.peers;
+
+import org.jspecify.annotations.NullMarked;

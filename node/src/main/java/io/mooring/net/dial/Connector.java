@@ -1,0 +1,188 @@
+package io.mooring.net.dial;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.net.tls.SubjectNames;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientConnection;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpConnectOptions;
+import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.net.SocketAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens HTTP connections to the URLs of members. Any thread; futures complete on the context of the
+ * caller.
+ */
+public final class Connector {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Connector.class);
+
+  /** Stands for a Unix socket in the header {@code Host} and in certificates. */
+  private static final String SOCKET_HOST = "localhost";
+
+  private static final int SOCKET_PORT = 80;
+
+  /** The kinds of connections, each of which needs its own client of Vert.x. */
+  private enum Kind {
+    PLAIN,
+    TLS,
+    /** TLS with a host name that the JDK refuses to compare with a certificate. */
+    TLS_IRREGULAR_NAME
+  }
+
+  /**
+   * A client of Vert.x.
+   *
+   * @param verifyHost whether this class must compare the host name with the certificate
+   */
+  private record Client(HttpClientAgent agent, long timeoutMs, boolean verifyHost) {}
+
+  private final Vertx vertx;
+  private final HostResolver resolver;
+  private final Function<Boolean, HttpClientOptions> options;
+  private final Map<Kind, Client> clients = new ConcurrentHashMap<>();
+  private volatile boolean closed;
+
+  /**
+   * Creates a connector.
+   *
+   * @param options creates the options of connections with TLS (true) or without. Their connect
+   *     timeout applies to each address, and once more to the handshakes there
+   */
+  public Connector(
+      Vertx vertx, HostResolver resolver, Function<Boolean, HttpClientOptions> options) {
+    this.vertx = vertx;
+    this.resolver = resolver;
+    this.options = options;
+  }
+
+  /** Returns the addresses that a URL has at this moment: at least one, the preferred one first. */
+  public Future<List<SocketAddress>> resolve(URI url) {
+    String path = MemberUrl.socketPath(url);
+    if (path != null) {
+      return Future.succeededFuture(List.of(SocketAddress.domainSocketAddress(path)));
+    }
+    int port = MemberUrl.port(url);
+    return resolver
+        .resolve(vertx.getOrCreateContext(), MemberUrl.host(url))
+        .map(
+            addresses ->
+                addresses.stream()
+                    .map(ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, port)))
+                    .toList());
+  }
+
+  /**
+   * Connects to the first address of a URL that accepts the connection.
+   *
+   * @return fails with the cause at the preferred address
+   */
+  public Future<HttpClientConnection> connect(URI url) {
+    return resolve(url).compose(addresses -> connect(url, addresses));
+  }
+
+  private Future<HttpClientConnection> connect(URI url, List<SocketAddress> addresses) {
+    Future<HttpClientConnection> first = connect(url, addresses.get(0));
+    return addresses.size() == 1
+        ? first
+        : first.recover(
+            cause -> connect(url, addresses.subList(1, addresses.size())).recover(later -> first));
+  }
+
+  /** Connects to one address of a URL. A certificate must be for the host of the URL. */
+  public Future<HttpClientConnection> connect(URI url, SocketAddress address) {
+    if (closed) {
+      return Future.failedFuture("the client is closed");
+    }
+    String host = host(url);
+    Client client = clients.computeIfAbsent(kind(url), this::newClient);
+    Future<HttpClientConnection> connecting =
+        client.agent.connect(
+            new HttpConnectOptions()
+                .setServer(address)
+                .setHost(host.contains(":") ? "[" + host + "]" : host)
+                .setPort(address.isDomainSocket() ? SOCKET_PORT : address.port()));
+    Promise<HttpClientConnection> result = ((VertxInternal) vertx).promise();
+    long timer =
+        vertx.setTimer(client.timeoutMs, id -> result.tryFail(new TimeoutException("no answer")));
+    connecting
+        .onComplete(done -> vertx.cancelTimer(timer))
+        .onFailure(result::tryFail)
+        .onSuccess(
+            connection -> {
+              // The requests fail, too. Without a handler Vert.x would log an error of its own.
+              connection.exceptionHandler(e -> LOG.debug("connection to {} failed", url, e));
+              if (client.verifyHost && !isCertifiedFor(connection.sslSession(), url)) {
+                result.tryFail(
+                    new SSLPeerUnverifiedException("its certificate is not for " + host));
+              }
+              if (!result.tryComplete(connection)) {
+                connection.close();
+              }
+            });
+    return result.future();
+  }
+
+  /** Whether the other end of a TLS session has proven that it is the host of a URL. */
+  public static boolean isCertifiedFor(SSLSession session, URI url) {
+    try {
+      return session.getPeerCertificates()[0] instanceof X509Certificate certificate
+          && SubjectNames.isFor(certificate, host(url));
+    } catch (SSLPeerUnverifiedException withoutCertificate) {
+      return false;
+    }
+  }
+
+  /** Returns the host as a certificate names it: without the dot of an absolute name. */
+  private static String host(URI url) {
+    String host = MemberUrl.socketPath(url) == null ? MemberUrl.host(url) : SOCKET_HOST;
+    return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
+  }
+
+  private static Kind kind(URI url) {
+    if (!MemberUrl.isSecure(url)) {
+      return Kind.PLAIN;
+    }
+    return MemberUrl.hasIpAddress(url) || isRegular(host(url)) ? Kind.TLS : Kind.TLS_IRREGULAR_NAME;
+  }
+
+  private static boolean isRegular(String name) {
+    try {
+      return !new SNIHostName(name).getAsciiName().isEmpty();
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  private Client newClient(Kind kind) {
+    HttpClientOptions own = options.apply(kind != Kind.PLAIN);
+    boolean verifyHost = kind == Kind.TLS_IRREGULAR_NAME && own.isVerifyHost();
+    if (verifyHost) {
+      own.setVerifyHost(false); // the JDK still verifies the chain
+    }
+    return new Client(vertx.createHttpClient(own), 2L * own.getConnectTimeout(), verifyHost);
+  }
+
+  /** Closes all connections. */
+  public Future<Void> close() {
+    closed = true;
+    return Future.join(clients.values().stream().map(client -> client.agent.close()).toList())
+        .mapEmpty();
+  }
+}

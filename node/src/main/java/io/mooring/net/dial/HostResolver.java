@@ -1,0 +1,99 @@
+package io.mooring.net.dial;
+
+import io.netty.util.NetUtil;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Resolves host names without blocking its caller. Each name that is being looked up has a thread,
+ * so a name whose DNS server is silent delays no other. Nothing is cached. Any thread.
+ */
+public final class HostResolver {
+
+  /**
+   * Asks the operating system, which applies {@code nsswitch.conf}, the hosts file and {@code
+   * resolv.conf}. {@link JdkSettings} turns off the cache of the JDK in between.
+   */
+  public static final HostResolver SYSTEM =
+      new HostResolver(name -> List.of(InetAddress.getAllByName(name)));
+
+  /** Far above the names of a cluster. */
+  private static final int MAX_LOOKUPS = 128;
+
+  /** A blocking source of addresses. */
+  public interface Lookup {
+
+    /** Returns at least one address, the preferred one first. */
+    List<InetAddress> addresses(String name) throws UnknownHostException;
+  }
+
+  private final Lookup lookup;
+  private final Map<String, CompletableFuture<List<InetAddress>>> running =
+      new ConcurrentHashMap<>();
+  private final Executor threads =
+      new ThreadPoolExecutor(
+          0,
+          MAX_LOOKUPS,
+          10,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          task -> {
+            Thread thread = new Thread(task, "resolver");
+            thread.setDaemon(true);
+            return thread;
+          });
+
+  public HostResolver(Lookup lookup) {
+    this.lookup = lookup;
+  }
+
+  /**
+   * Returns all addresses of a host. Only the timeouts of the operating system limit the time.
+   *
+   * @param context where the future completes
+   * @param host a name, or an IP address without brackets
+   * @return fails with an {@link UnknownHostException} when there is no address
+   */
+  Future<List<InetAddress>> resolve(Context context, String host) {
+    // An IPv6 address with a zone names an interface, which only the JDK looks up.
+    InetAddress literal =
+        host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
+    if (literal != null) {
+      return Future.succeededFuture(List.of(literal));
+    }
+    CompletableFuture<List<InetAddress>> own = new CompletableFuture<>();
+    CompletableFuture<List<InetAddress>> shared = running.putIfAbsent(host, own);
+    if (shared == null) {
+      try {
+        threads.execute(() -> lookUp(host, own));
+      } catch (RejectedExecutionException e) {
+        running.remove(host);
+        own.completeExceptionally(
+            new UnknownHostException(host + ": " + MAX_LOOKUPS + " other lookups are running"));
+      }
+    }
+    return Future.fromCompletionStage(shared == null ? own : shared, context);
+  }
+
+  private void lookUp(String name, CompletableFuture<List<InetAddress>> result) {
+    try {
+      List<InetAddress> addresses = lookup.addresses(name);
+      running.remove(name);
+      result.complete(addresses);
+    } catch (UnknownHostException | RuntimeException e) {
+      running.remove(name);
+      result.completeExceptionally(e);
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package io.mooring.net.dial;
+
+import java.security.Security;
+
+/** Settings of the JDK about host names. They exist only for the whole process. */
+public final class JdkSettings {
+
+  private static final String DISABLED_TLS_EXTENSIONS = "jdk.tls.server.disableExtensions";
+
+  private JdkSettings() {}
+
+  /** To be called first: the JDK reads them once, at its first lookup and its first use of TLS. */
+  public static void apply() {
+    // The JDK would keep an address for 30 s and a failure for 10 s, whatever DNS says.
+    Security.setProperty("networkaddress.cache.ttl", "0");
+    Security.setProperty("networkaddress.cache.negative.ttl", "0");
+
+    // The JDK aborts a handshake whose server name has an underscore. A listener has one
+    // certificate for all names, so it need not read the name.
+    String disabled = System.getProperty(DISABLED_TLS_EXTENSIONS, "");
+    System.setProperty(
+        DISABLED_TLS_EXTENSIONS, disabled.isEmpty() ? "server_name" : disabled + ",server_name");
+  }
+}

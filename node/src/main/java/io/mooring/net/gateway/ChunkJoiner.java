@@ -1,0 +1,107 @@
+package io.mooring.net.gateway;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.mooring.base.Check;
+import io.mooring.eventloop.NettyChannel;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import java.util.ArrayDeque;
+
+/**
+ * Sends several writes to an HTTP/1.1 response as one chunk. Clients such as etcd3gw parse each
+ * chunk of a stream as one message, and Netty makes a chunk of each write. One write for a whole
+ * message would keep all its text in memory, for every client that reads slowly.
+ *
+ * <p>This handler frames such a chunk itself, and writes it past Netty's encoder. Vert.x may queue
+ * writes, so an empty write marks where the chunk begins. Confined to the connection's event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports results through the promises
+final class ChunkJoiner extends ChannelOutboundHandlerAdapter {
+
+  private static final String LINE_END = "\r\n";
+
+  private final ChannelHandlerContext encoder;
+
+  /** Lengths of the chunks whose marks have not arrived yet. */
+  private final ArrayDeque<Long> announced = new ArrayDeque<>(1);
+
+  /** What is missing of the current chunk; 0 outside of one. */
+  private long missingBytes;
+
+  private ChunkJoiner(ChannelHandlerContext encoder) {
+    this.encoder = encoder;
+  }
+
+  /**
+   * Joins the next writes to a response, whose headers must be set.
+   *
+   * @param lengthBytes exactly the length of those writes together
+   */
+  static void beginChunk(HttpServerRequest request, long lengthBytes) {
+    ChannelPipeline pipeline =
+        Check.present(NettyChannel.of(request.connection()), "a connection without a channel")
+            .pipeline();
+    ChannelHandlerContext encoder = pipeline.context(HttpResponseEncoder.class);
+    if (encoder == null) {
+      return; // the connection has closed
+    }
+    ChunkJoiner joiner = pipeline.get(ChunkJoiner.class);
+    if (joiner == null) {
+      joiner = new ChunkJoiner(encoder);
+      pipeline.addAfter(encoder.name(), null, joiner);
+    }
+    HttpServerResponse response = request.response();
+    if (!response.headWritten()) {
+      response.setChunked(true).writeHead();
+    }
+    joiner.announced.add(lengthBytes);
+    response.write(Buffer.buffer(0));
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (!(message instanceof HttpContent content) || message instanceof HttpResponse) {
+      context.write(message, promise);
+    } else if (missingBytes > 0) {
+      writePart(context, content, promise);
+    } else if (!announced.isEmpty() && !content.content().isReadable()) {
+      content.release();
+      missingBytes = announced.remove();
+      encoder.write(ascii(Long.toHexString(missingBytes) + LINE_END), promise);
+    } else {
+      context.write(message, promise);
+    }
+  }
+
+  private void writePart(ChannelHandlerContext context, HttpContent part, ChannelPromise promise) {
+    missingBytes -= part.content().readableBytes();
+    Check.that(missingBytes >= 0, "a message is longer than its chunk");
+    if (missingBytes > 0) {
+      encoder.write(part.content(), promise);
+      return;
+    }
+    encoder.write(part.content(), encoder.voidPromise());
+    if (part instanceof LastHttpContent) {
+      encoder.write(ascii(LINE_END), encoder.voidPromise());
+      context.write(LastHttpContent.EMPTY_LAST_CONTENT, promise);
+    } else {
+      encoder.write(ascii(LINE_END), promise);
+    }
+  }
+
+  private static ByteBuf ascii(String text) {
+    return Unpooled.wrappedBuffer(text.getBytes(US_ASCII));
+  }
+}

@@ -1,0 +1,142 @@
+package io.mooring.net.gateway;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.WireError;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries a call over one HTTP request and its response. A stream of replies has one object on each
+ * line, and with HTTP/1.1 one in each chunk.
+ */
+final class HttpChannel implements TextChannel {
+
+  private static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
+
+  /** etcd's gateway passes the header of the gRPC response on; clients may look for it. */
+  private static final CharSequence GRPC_CONTENT_TYPE =
+      HttpHeaders.createOptimized("Grpc-Metadata-Content-Type");
+
+  private static final CharSequence GRPC = HttpHeaders.createOptimized("application/grpc");
+
+  /**
+   * How much of a refused body is read and dropped. Many clients read the response only after they
+   * have sent everything, and closing the connection earlier could destroy it.
+   */
+  private static final long MAX_DROPPED_BYTES = 16 << 20;
+
+  private final HttpServerRequest request;
+  private final HttpServerResponse response;
+  private long droppedBytes;
+
+  /** Null until the channel is opened. A request that is refused before that has no call. */
+  private @Nullable JsonTransport call;
+
+  HttpChannel(HttpServerRequest request) {
+    this.request = request;
+    this.response = request.response();
+    request.handler(this::received);
+  }
+
+  private void received(Buffer text) {
+    if (call != null && !response.ended()) {
+      call.received(text);
+    } else {
+      drop(text.length());
+    }
+  }
+
+  @Override
+  public void open(JsonTransport opened) {
+    call = opened;
+    response.exceptionHandler(cause -> opened.clientLeft());
+    response.closeHandler(closed -> opened.clientLeft());
+    response.drainHandler(drained -> opened.drained());
+    request.exceptionHandler(cause -> opened.clientLeft());
+    request.endHandler(end -> opened.requestEnded());
+    if ("100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
+      response.writeContinue();
+    }
+  }
+
+  private void drop(int byteCount) {
+    droppedBytes += byteCount;
+    if (droppedBytes > MAX_DROPPED_BYTES) {
+      if (request.version() == HttpVersion.HTTP_2) {
+        // Other requests use the connection. Flow control stops this one.
+        request.pause();
+      } else {
+        request.connection().close();
+      }
+    }
+  }
+
+  @Override
+  public void beginLongMessage(LongSupplier lengthBytes) {
+    if (request.version() == HttpVersion.HTTP_1_1) {
+      beginReplies();
+      ChunkJoiner.beginChunk(request, lengthBytes.getAsLong());
+    }
+  }
+
+  @Override
+  public Future<Void> write(Buffer text, boolean last) {
+    beginReplies();
+    return response.write(text);
+  }
+
+  @Override
+  public Future<Void> end(Buffer text) {
+    beginReplies();
+    return response.end(text);
+  }
+
+  private void beginReplies() {
+    if (!response.headWritten()) {
+      response.putHeader(HttpHeaders.CONTENT_TYPE, JSON).putHeader(GRPC_CONTENT_TYPE, GRPC);
+    }
+  }
+
+  @Override
+  public Future<Void> refuse(int httpStatus, WireError error, Buffer text) {
+    if (error.code() == Code.UNAUTHENTICATED) {
+      response.putHeader("WWW-Authenticate", error.text());
+    }
+    return response.setStatusCode(httpStatus).putHeader(HttpHeaders.CONTENT_TYPE, JSON).end(text);
+  }
+
+  @Override
+  public void reset() {
+    if (request.version() == HttpVersion.HTTP_2) {
+      response.reset();
+    } else {
+      request.connection().close();
+    }
+  }
+
+  @Override
+  public boolean full() {
+    return response.writeQueueFull();
+  }
+
+  @Override
+  public void pause() {
+    // A request of HTTP/2 throws if it is paused or resumed after its end.
+    if (!request.isEnded()) {
+      request.pause();
+    }
+  }
+
+  @Override
+  public void resume() {
+    if (!request.isEnded()) {
+      request.resume();
+    }
+  }
+}

@@ -1,0 +1,336 @@
+package io.mooring.net.gateway;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import io.mooring.base.WireBuffer;
+import io.mooring.net.gateway.MessageType.Field;
+import io.netty.buffer.Unpooled;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.buffer.BufferInternal;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * Converts encoded protobuf messages to the JSON of etcd's gateway: names as in the proto file,
+ * 64-bit numbers as strings, bytes in base64, and no fields with default values.
+ *
+ * <p>It reads the encoded bytes, of which replies consist already, without building a message
+ * object: a watch event costs a tenth of what protobuf's own {@code JsonFormat} takes. And it can
+ * stop anywhere, so a reply of any size becomes text piece by piece, as fast as the client reads.
+ *
+ * <p>The fields of a message must be encoded in the order of their numbers, as all replies are.
+ */
+final class JsonEncoder {
+
+  private static final byte[] TRUE = ascii("true");
+  private static final byte[] FALSE = ascii("false");
+  private static final byte[] HEX = ascii("0123456789abcdef");
+  private static final Base64.Encoder BASE64 = Base64.getEncoder();
+
+  /** Part of a bytes value that is converted at once. Only the last part may need padding. */
+  private static final int SLICE_BYTES = 48 << 10;
+
+  private static final int FIRST_BYTES = 256;
+  private static final int MAX_DIGITS = 20;
+
+  /** The {@link #bytesLeft} outside a bytes value. */
+  private static final int NONE = -1;
+
+  private static final byte[] NOTHING = {};
+
+  private CodedInputStream in = CodedInputStream.newInstance(NOTHING);
+
+  /** The messages whose end has not been reached, the innermost first. */
+  private final ArrayDeque<Level> levels = new ArrayDeque<>();
+
+  /** Bytes that are missing of the bytes value that is being converted. */
+  private int bytesLeft = NONE;
+
+  /** Whether bytes values are only counted, in {@link #skippedText}. */
+  private boolean measuring;
+
+  private long skippedText;
+
+  private byte[] out = NOTHING;
+  private int used;
+  private final byte[] digits = new byte[MAX_DIGITS];
+
+  /** A message whose end has not been reached. */
+  private static final class Level {
+    private final MessageType type;
+
+    /** What limited the input before this message did. */
+    private final int outerLimit;
+
+    private boolean empty = true;
+
+    /** Number of the repeated field whose list is open, or 0. */
+    private int openList;
+
+    Level(MessageType type, int outerLimit) {
+      this.type = type;
+      this.outerLimit = outerLimit;
+    }
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Returns the length of a message's text, without holding that text in memory. */
+  static long measure(MessageType type, WireBuffer message) {
+    JsonEncoder encoder = new JsonEncoder();
+    encoder.measuring = true;
+    encoder.begin(type, message, NOTHING);
+    while (!encoder.encode(SLICE_BYTES)) {
+      encoder.skippedText += encoder.used;
+      encoder.used = 0;
+    }
+    return encoder.skippedText + encoder.used;
+  }
+
+  /**
+   * Starts a message. The one before must be complete.
+   *
+   * @param prefix text before the message
+   */
+  void begin(MessageType type, WireBuffer message, byte[] prefix) {
+    List<ByteBuffer> parts = message.chunks();
+    in =
+        parts.size() == 1
+            ? CodedInputStream.newInstance(parts.get(0))
+            : CodedInputStream.newInstance(parts);
+    ensure(FIRST_BYTES + Math.min(3 * message.size(), SLICE_BYTES));
+    put(prefix);
+    open(type, 0);
+  }
+
+  /**
+   * Converts the message, or a part of it.
+   *
+   * @param pieceBytes text after which to stop, so that {@link #take} can remove it; a little more
+   *     may be written
+   * @return whether the message is complete
+   */
+  boolean encode(int pieceBytes) {
+    try {
+      while (used < pieceBytes) {
+        if (bytesLeft != NONE) {
+          encodeBytes();
+        } else if (!encodeField()) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException("a reply that is no protobuf message", e);
+    }
+  }
+
+  /** Returns the text written since the last call. */
+  Buffer take() {
+    Buffer text = BufferInternal.buffer(Unpooled.wrappedBuffer(out, 0, used));
+    out = NOTHING;
+    used = 0;
+    return text;
+  }
+
+  /** Adds text as it is. */
+  void put(byte[] text) {
+    put(text, 0, text.length);
+  }
+
+  /**
+   * Converts the next field, or the beginning of a long one, or the end of a message.
+   *
+   * @return false when the outermost message has ended
+   */
+  private boolean encodeField() throws IOException {
+    Level level = levels.getFirst();
+    int tag = in.readTag();
+    if (tag == 0) {
+      closeList(level);
+      put('}');
+      levels.removeFirst();
+      if (levels.isEmpty()) {
+        // An idle watch must not keep its last message in memory.
+        in = CodedInputStream.newInstance(NOTHING);
+        return false;
+      }
+      in.popLimit(level.outerLimit);
+      return true;
+    }
+    int number = WireFormat.getTagFieldNumber(tag);
+    Field field = level.type.field(number);
+    if (field == null) {
+      in.skipField(tag);
+      return true;
+    }
+    putKey(level, field, number);
+    boolean packed =
+        field.repeated()
+            && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+            && field.descriptor().isPackable();
+    if (packed) {
+      encodePacked(field);
+    } else {
+      encodeValue(field);
+    }
+    return true;
+  }
+
+  private void putKey(Level level, Field field, int number) {
+    if (level.openList == number) {
+      put(',');
+      return;
+    }
+    closeList(level);
+    if (!level.empty) {
+      put(',');
+    }
+    level.empty = false;
+    put(field.key());
+    if (field.repeated()) {
+      put('[');
+      level.openList = number;
+    }
+  }
+
+  private void closeList(Level level) {
+    if (level.openList != 0) {
+      put(']');
+      level.openList = 0;
+    }
+  }
+
+  private void encodePacked(Field field) throws IOException {
+    int limit = in.pushLimit(in.readRawVarint32());
+    encodeValue(field);
+    while (in.getBytesUntilLimit() > 0) {
+      put(',');
+      encodeValue(field);
+    }
+    in.popLimit(limit);
+  }
+
+  private void encodeValue(Field field) throws IOException {
+    switch (field.type()) {
+      case INT64 -> {
+        put('"');
+        putSigned(in.readInt64());
+        put('"');
+      }
+      case UINT64 -> {
+        put('"');
+        putUnsigned(in.readUInt64());
+        put('"');
+      }
+      case INT32 -> putSigned(in.readInt32());
+      case UINT32 -> putUnsigned(Integer.toUnsignedLong(in.readUInt32()));
+      case BOOL -> put(in.readBool() ? TRUE : FALSE);
+      case STRING -> putString(in.readByteArray());
+      case ENUM -> putEnum(field.descriptor(), in.readEnum());
+      case BYTES -> {
+        put('"');
+        bytesLeft = in.readRawVarint32();
+      }
+      case MESSAGE -> open(field.nested(), in.pushLimit(in.readRawVarint32()));
+      default -> throw new IllegalStateException("no JSON form for " + field.descriptor());
+    }
+  }
+
+  private void open(MessageType type, int outerLimit) {
+    levels.addFirst(new Level(type, outerLimit));
+    put('{');
+  }
+
+  private void encodeBytes() throws IOException {
+    int count = Math.min(bytesLeft, SLICE_BYTES);
+    if (measuring) {
+      in.skipRawBytes(count);
+      skippedText += (count + 2) / 3 * 4L;
+    } else {
+      put(BASE64.encode(in.readRawBytes(count)));
+    }
+    bytesLeft -= count;
+    if (bytesLeft == 0) {
+      put('"');
+      bytesLeft = NONE;
+    }
+  }
+
+  private void putEnum(FieldDescriptor field, int number) {
+    EnumValueDescriptor value = field.getEnumType().findValueByNumber(number);
+    if (value == null) {
+      putSigned(number);
+    } else {
+      putString(ascii(value.getName()));
+    }
+  }
+
+  private void putString(byte[] utf8) {
+    ensure(utf8.length + 2);
+    put('"');
+    for (byte b : utf8) {
+      if (b == '"' || b == '\\') {
+        put('\\');
+        put(b);
+      } else if (b >= 0 && b < ' ') {
+        put(ascii("\\u00"));
+        put(HEX[b >> 4]);
+        put(HEX[b & 0xf]);
+      } else {
+        put(b);
+      }
+    }
+    put('"');
+  }
+
+  private void putSigned(long value) {
+    if (value < 0) {
+      put('-');
+    }
+    // The lowest long is its own negative, which is right as an unsigned number.
+    putUnsigned(value < 0 ? -value : value);
+  }
+
+  private void putUnsigned(long value) {
+    int at = MAX_DIGITS;
+    long rest = value;
+    do {
+      long tenth = rest < 0 ? Long.divideUnsigned(rest, 10) : rest / 10;
+      digits[--at] = (byte) ('0' + (rest - 10 * tenth));
+      rest = tenth;
+    } while (rest != 0);
+    put(digits, at, MAX_DIGITS - at);
+  }
+
+  private void put(char c) {
+    put((byte) c);
+  }
+
+  private void put(byte b) {
+    ensure(1);
+    out[used++] = b;
+  }
+
+  private void put(byte[] text, int from, int length) {
+    ensure(length);
+    System.arraycopy(text, from, out, used, length);
+    used += length;
+  }
+
+  private void ensure(int byteCount) {
+    if (out.length - used < byteCount) {
+      out = Arrays.copyOf(out, Math.max(used + byteCount, 2 * out.length));
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package io.mooring.net.gateway;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.net.gateway.GatewayRoutes.Route;
+import io.mooring.net.grpc.CallDispatcher;
+import io.mooring.net.grpc.CallMetadata;
+import io.mooring.net.grpc.GrpcMethod;
+import io.mooring.net.tls.CertificateUser;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves etcd's API as JSON below {@code /v3/}, like etcd's own gateway. Calls take the same way as
+ * those of gRPC clients, in the same process. One for each client loop.
+ */
+public final class JsonGateway implements Handler<HttpServerRequest> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(JsonGateway.class);
+
+  private static final String PREFIX = "/v3/";
+
+  /** The prefix in etcd 3.3, which some clients still use. */
+  private static final String OLD_PREFIX = "/v3beta/";
+
+  private static final Pattern TIMEOUT = Pattern.compile("[0-9]{1,8}[HMSmun]");
+
+  private static final WireError CERTIFICATE_IGNORED =
+      new TransportError(
+          Code.INVALID_ARGUMENT,
+          "CommonName of client sending a request against gateway will be ignored and not used as"
+              + " expected");
+
+  private final CallDispatcher calls;
+  private final BooleanSupplier authEnabled;
+  private final Handler<HttpServerRequest> otherPages;
+
+  /**
+   * Creates the gateway of a loop.
+   *
+   * @param authEnabled whether calls need a user now; must not block
+   * @param otherPages handles requests outside {@code /v3/}
+   */
+  public JsonGateway(
+      CallDispatcher calls, BooleanSupplier authEnabled, Handler<HttpServerRequest> otherPages) {
+    this.calls = calls;
+    this.authEnabled = authEnabled;
+    this.otherPages = otherPages;
+  }
+
+  @Override
+  public void handle(HttpServerRequest request) {
+    String path = String.valueOf(request.path());
+    if (path.startsWith(OLD_PREFIX)) {
+      path = PREFIX + path.substring(OLD_PREFIX.length());
+    }
+    if (!path.startsWith(PREFIX)) {
+      otherPages.handle(request);
+      return;
+    }
+    Route route = GatewayRoutes.find(path);
+    if (route == null) {
+      refuse(request, 404, new TransportError(Code.NOT_FOUND, "Not Found"));
+    } else {
+      serve(request, route);
+    }
+  }
+
+  private void serve(HttpServerRequest request, Route route) {
+    boolean webSocket = "websocket".equalsIgnoreCase(request.getHeader(HttpHeaders.UPGRADE));
+    String timeout = request.getHeader("Grpc-Timeout");
+    int maxTextBytes = JsonTransport.maxTextBytes(calls);
+    CallMetadata metadata = CallMetadata.of(key -> metadata(request, key.toString(), webSocket));
+    if (!webSocket && !request.method().equals(HttpMethod.POST)) {
+      refuse(request, 501, new TransportError(Code.UNIMPLEMENTED, "Method Not Allowed"));
+    } else if (!calls.serves(route.method())) {
+      refuse(request, 501, CallDispatcher.notServed(route.method()));
+    } else if (timeout != null && !TIMEOUT.matcher(timeout).matches()) {
+      String text = "invalid grpc-timeout: " + timeout;
+      refuse(request, 400, new TransportError(Code.INVALID_ARGUMENT, text));
+    } else if (metadata.token() == null && reliesOnCertificate(request, route)) {
+      refuse(request, 400, CERTIFICATE_IGNORED);
+    } else if (webSocket) {
+      request
+          .toWebSocket()
+          .onSuccess(
+              socket ->
+                  new JsonTransport(calls, route, metadata, new WebSocketChannel(socket)).start())
+          .onFailure(cause -> LOG.debug("a WebSocket could not be opened", cause));
+    } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
+        && bodyBytes(request) > maxTextBytes) {
+      refuse(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
+    } else {
+      new JsonTransport(calls, route, metadata, new HttpChannel(request)).start();
+    }
+  }
+
+  /**
+   * Whether a client without a token may expect to be the user of its certificate, as in a call by
+   * gRPC. It has no user here, and an error that says so helps more than a denied permission.
+   */
+  private boolean reliesOnCertificate(HttpServerRequest request, Route route) {
+    return CertificateUser.of(request.connection()) != null
+        && authEnabled.getAsBoolean()
+        && !route.method().name().equals("Authenticate");
+  }
+
+  private static void refuse(HttpServerRequest request, int status, WireError error) {
+    new HttpChannel(request).refuse(status, error, JsonErrors.ofUnary(error));
+  }
+
+  /** Returns the length of the body if the client announces it, otherwise 0. */
+  private static long bodyBytes(HttpServerRequest request) {
+    String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+    return length == null ? 0 : Long.parseLong(length);
+  }
+
+  /**
+   * Returns the value of a metadata key. It has a header of its own, or one with a prefix. Scripts
+   * in browsers cannot set headers for a WebSocket, so they send the token as a subprotocol: {@code
+   * Sec-WebSocket-Protocol: Bearer, <token>}.
+   */
+  private static @Nullable String metadata(
+      HttpServerRequest request, String key, boolean webSocket) {
+    String value = null;
+    if (key.equals("authorization")) {
+      String protocols = webSocket ? request.getHeader("Sec-WebSocket-Protocol") : null;
+      value =
+          protocols != null && protocols.startsWith("Bearer,")
+              ? protocols.substring("Bearer,".length()).strip()
+              : request.getHeader(HttpHeaders.AUTHORIZATION);
+    } else if (key.equals("grpc-timeout")) {
+      value = request.getHeader("Grpc-Timeout");
+    }
+    return value == null ? request.getHeader("Grpc-Metadata-" + key) : value;
+  }
+}

@@ -1,0 +1,85 @@
+package io.mooring.net.gateway;
+
+import io.mooring.api.error.WireError;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.ServerWebSocket;
+import io.vertx.core.http.WebSocketFrame;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Carries a call over a WebSocket, which browsers need for streams in both directions. Each request
+ * and each reply is one text message.
+ */
+final class WebSocketChannel implements TextChannel {
+
+  private final ServerWebSocket socket;
+
+  /** Whether a part of a message has been written, but not its end. */
+  private boolean inMessage;
+
+  WebSocketChannel(ServerWebSocket socket) {
+    this.socket = socket;
+  }
+
+  @Override
+  public void open(JsonTransport call) {
+    socket.exceptionHandler(cause -> call.clientLeft());
+    socket.closeHandler(closed -> call.clientLeft());
+    socket.drainHandler(drained -> call.drained());
+    socket.handler(call::received);
+  }
+
+  @Override
+  public Future<Void> write(Buffer text, boolean last) {
+    Buffer part = last ? withoutNewline(text) : text;
+    if (last && !inMessage) {
+      return socket.writeFinalTextFrame(part.toString(StandardCharsets.UTF_8));
+    }
+    if (!inMessage) {
+      // Only the first frame says that this is text. It may be empty, and must not end within a
+      // character.
+      socket.writeFrame(WebSocketFrame.textFrame("", false));
+    }
+    inMessage = !last;
+    return socket.writeFrame(WebSocketFrame.continuationFrame(part, last));
+  }
+
+  private static Buffer withoutNewline(Buffer text) {
+    int end = text.length() - 1;
+    return end >= 0 && text.getByte(end) == '\n' ? text.slice(0, end) : text;
+  }
+
+  @Override
+  public Future<Void> end(Buffer text) {
+    Future<Void> written =
+        text.length() > 0 || inMessage ? write(text, true) : Future.succeededFuture();
+    socket.close();
+    return written;
+  }
+
+  @Override
+  public Future<Void> refuse(int httpStatus, WireError error, Buffer text) {
+    return end(text);
+  }
+
+  @Override
+  public void reset() {
+    socket.close();
+  }
+
+  @Override
+  public boolean full() {
+    return !socket.isClosed() && socket.writeQueueFull();
+  }
+
+  @Override
+  public void pause() {
+    socket.pause();
+  }
+
+  @Override
+  public void resume() {
+    socket.resume();
+  }
+}

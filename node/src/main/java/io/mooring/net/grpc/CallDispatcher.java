@@ -1,0 +1,158 @@
+package io.mooring.net.grpc;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.base.Check;
+import io.mooring.eventloop.Loop;
+import io.mooring.net.grpc.GrpcRoutes.Route;
+import io.mooring.service.CallContext;
+import io.mooring.service.Credentials;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the calls of one client loop, for gRPC and for the JSON gateway alike: checks their
+ * metadata, passes them to the service methods of {@link GrpcRoutes}, and ends them when the member
+ * stops. Confined to the loop.
+ */
+public final class CallDispatcher {
+
+  private final Loop loop;
+  private final int maxMessageBytes;
+  private final GrpcRoutes routes;
+  private final GrpcStats stats;
+  private final LeaderGate leaderGate;
+  private final UnreadReplies unreadReplies;
+  private final Deadlines deadlines;
+
+  /** Open calls that only their clients end, such as watches. */
+  private final Set<Call<?>> endlessCalls = new HashSet<>();
+
+  /** Open calls that end by themselves. */
+  private int finiteCallCount;
+
+  private boolean draining;
+
+  CallDispatcher(
+      Loop loop, int maxMessageBytes, GrpcRoutes routes, GrpcStats stats, LeaderGate leaderGate) {
+    this.loop = loop;
+    this.maxMessageBytes = maxMessageBytes;
+    this.routes = routes;
+    this.stats = stats;
+    this.leaderGate = leaderGate;
+    this.unreadReplies = new UnreadReplies(loop);
+    this.deadlines = new Deadlines(loop);
+  }
+
+  /** Whether an RPC is served. */
+  public boolean serves(GrpcMethod method) {
+    return routes.byPath().containsKey(method.path());
+  }
+
+  /** Returns the error for an RPC of the API that is not served. */
+  public static WireError notServed(GrpcMethod method) {
+    String service = method.service().substring(method.service().lastIndexOf('.') + 1);
+    return new TransportError(
+        Code.UNIMPLEMENTED, "mooring: " + service + "/" + method.name() + " is not available yet");
+  }
+
+  /**
+   * Creates a call. The transport then prepares to report requests, and starts the call with {@link
+   * Call#start}.
+   *
+   * @param method an RPC that is {@linkplain #serves served}
+   * @param credentials what the client proves its user with
+   */
+  public Call<?> create(
+      GrpcMethod method, CallMetadata metadata, Credentials credentials, CallTransport transport) {
+    Route<?> route = Check.present(routes.byPath().get(method.path()), "the RPC is not served");
+    stats.clientCall(metadata.clientVersion(), method.kind() == GrpcMethod.Kind.UNARY);
+    long deadlineNs =
+        metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
+    CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
+    return create(route, transport, context, refusal(metadata));
+  }
+
+  private <Q extends MessageLite> Call<Q> create(
+      Route<Q> route, CallTransport transport, CallContext context, @Nullable WireError refusal) {
+    return route.unary() != null
+        ? new UnaryCall<>(this, route, transport, context, refusal)
+        : new StreamCall<>(this, route, transport, context, refusal);
+  }
+
+  /** Returns why a call is refused for its metadata, or null. */
+  private static @Nullable WireError refusal(CallMetadata metadata) {
+    if (metadata.timeoutNs() == 0) {
+      return EtcdError.DEADLINE_EXCEEDED; // its timer would come after the request was carried out
+    }
+    return metadata.clientVersionValid() ? null : EtcdError.INVALID_CLIENT_VERSION;
+  }
+
+  /**
+   * Called on the loop when the member stops. First all calls that end by themselves are answered,
+   * because a client cannot know whether an interrupted write was applied. Then the endless streams
+   * are ended, which clients open again on another member.
+   */
+  void drain() {
+    draining = true;
+    endStreamsIfDrained();
+  }
+
+  void opened(Call<?> call) {
+    if (call.endless()) {
+      endlessCalls.add(call);
+      endStreamsIfDrained();
+    } else {
+      finiteCallCount++;
+    }
+  }
+
+  void closed(Call<?> call) {
+    if (call.endless()) {
+      endlessCalls.remove(call);
+    } else {
+      finiteCallCount--;
+      endStreamsIfDrained();
+    }
+  }
+
+  private void endStreamsIfDrained() {
+    if (draining && finiteCallCount == 0 && !endlessCalls.isEmpty()) {
+      List.copyOf(endlessCalls).forEach(call -> call.finish(EtcdError.STOPPED));
+    }
+  }
+
+  /** The largest request message in bytes, after decompression. */
+  public int maxMessageBytes() {
+    return maxMessageBytes;
+  }
+
+  UnreadReplies unreadReplies() {
+    return unreadReplies;
+  }
+
+  Deadlines deadlines() {
+    return deadlines;
+  }
+
+  LeaderGate leaderGate() {
+    return leaderGate;
+  }
+
+  LearnerGuard learnerGuard() {
+    return routes.learnerGuard();
+  }
+
+  Loop loop() {
+    return loop;
+  }
+
+  GrpcStats stats() {
+    return stats;
+  }
+}

@@ -1,0 +1,121 @@
+package io.mooring.net.grpc;
+
+import io.netty.util.AsciiString;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The metadata of a call that concern the server. Anything else that a client sends, such as the
+ * name of a user, has no effect.
+ *
+ * @param token the auth token without {@code Bearer }, or null
+ * @param requireLeader whether the call must fail while no leader is known
+ * @param clientVersion as sent, or null
+ * @param clientVersionValid whether the version is UTF-8
+ * @param timeoutNs how long the client waits; negative if it has not said so validly
+ */
+public record CallMetadata(
+    @Nullable String token,
+    boolean requireLeader,
+    @Nullable String clientVersion,
+    boolean clientVersionValid,
+    long timeoutNs) {
+
+  /** The {@link #timeoutNs} of a client that waits for any time. */
+  public static final long NO_TIMEOUT = -1;
+
+  /** The {@link #timeoutNs} of a {@code grpc-timeout} that cannot be parsed. */
+  static final long MALFORMED_TIMEOUT = -2;
+
+  static final CharSequence TIMEOUT = AsciiString.cached("grpc-timeout");
+
+  private static final CharSequence TOKEN = AsciiString.cached("token");
+  private static final CharSequence AUTHORIZATION = AsciiString.cached("authorization");
+  private static final CharSequence CLIENT_VERSION = AsciiString.cached("client-api-version");
+  private static final CharSequence HAS_LEADER = AsciiString.cached("hasleader");
+
+  private static final String BEARER = "Bearer ";
+  static final int MAX_TIMEOUT_DIGITS = 8;
+
+  /** Leaves out the token, with which anyone could act as its user. */
+  @Override
+  public String toString() {
+    return "CallMetadata["
+        + clientVersion
+        + ", "
+        + timeoutNs
+        + (token == null ? "]" : ", a token]");
+  }
+
+  /**
+   * Reads the metadata.
+   *
+   * @param values returns the value of a lower-case key, or null
+   */
+  public static CallMetadata of(Function<CharSequence, @Nullable String> values) {
+    String token = values.apply(TOKEN);
+    if (token == null) {
+      token = values.apply(AUTHORIZATION);
+    }
+    if (token != null && token.startsWith(BEARER)) {
+      token = token.substring(BEARER.length());
+    }
+    String version = values.apply(CLIENT_VERSION);
+    return new CallMetadata(
+        token,
+        "true".equals(values.apply(HAS_LEADER)),
+        version,
+        version == null || isUtf8(version),
+        timeoutNs(values.apply(TIMEOUT)));
+  }
+
+  /** Parses a {@code grpc-timeout} such as {@code 5S} or {@code 100m} into nanoseconds. */
+  private static long timeoutNs(@Nullable String header) {
+    if (header == null) {
+      return NO_TIMEOUT;
+    }
+    if (header.length() < 2 || header.length() > MAX_TIMEOUT_DIGITS + 1) {
+      return MALFORMED_TIMEOUT;
+    }
+    long value = 0;
+    for (int i = 0; i < header.length() - 1; i++) {
+      char c = header.charAt(i);
+      if (c < '0' || c > '9') {
+        return MALFORMED_TIMEOUT;
+      }
+      value = value * 10 + (c - '0');
+    }
+    // 10^8 hours would overflow, and are as good as no timeout.
+    return switch (header.charAt(header.length() - 1)) {
+      case 'n' -> value;
+      case 'u' -> value * 1_000L;
+      case 'm' -> value * 1_000_000L;
+      case 'S' -> value * 1_000_000_000L;
+      case 'M' -> value * 60_000_000_000L;
+      case 'H' -> value > 1_000_000 ? NO_TIMEOUT : value * 3_600_000_000_000L;
+      default -> MALFORMED_TIMEOUT;
+    };
+  }
+
+  /** The value of a header has one char for each byte. */
+  private static boolean isUtf8(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) > 0x7f) {
+        return decodes(text.getBytes(StandardCharsets.ISO_8859_1));
+      }
+    }
+    return true;
+  }
+
+  private static boolean decodes(byte[] bytes) {
+    try {
+      StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
+      return true;
+    } catch (CharacterCodingException e) {
+      return false;
+    }
+  }
+}

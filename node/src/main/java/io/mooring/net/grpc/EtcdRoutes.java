@@ -1,0 +1,234 @@
+package io.mooring.net.grpc;
+
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AuthDisableRequest;
+import io.mooring.api.etcdserverpb.AuthEnableRequest;
+import io.mooring.api.etcdserverpb.AuthRoleAddRequest;
+import io.mooring.api.etcdserverpb.AuthRoleDeleteRequest;
+import io.mooring.api.etcdserverpb.AuthRoleGetRequest;
+import io.mooring.api.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.mooring.api.etcdserverpb.AuthRoleListRequest;
+import io.mooring.api.etcdserverpb.AuthRoleRevokePermissionRequest;
+import io.mooring.api.etcdserverpb.AuthStatusRequest;
+import io.mooring.api.etcdserverpb.AuthUserAddRequest;
+import io.mooring.api.etcdserverpb.AuthUserChangePasswordRequest;
+import io.mooring.api.etcdserverpb.AuthUserDeleteRequest;
+import io.mooring.api.etcdserverpb.AuthUserGetRequest;
+import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.mooring.api.etcdserverpb.AuthUserListRequest;
+import io.mooring.api.etcdserverpb.AuthUserRevokeRoleRequest;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.DefragmentRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DowngradeRequest;
+import io.mooring.api.etcdserverpb.HashKVRequest;
+import io.mooring.api.etcdserverpb.HashRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
+import io.mooring.api.etcdserverpb.MemberAddRequest;
+import io.mooring.api.etcdserverpb.MemberListRequest;
+import io.mooring.api.etcdserverpb.MemberPromoteRequest;
+import io.mooring.api.etcdserverpb.MemberRemoveRequest;
+import io.mooring.api.etcdserverpb.MemberUpdateRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.SnapshotRequest;
+import io.mooring.api.etcdserverpb.StatusRequest;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.WatchRequest;
+import io.mooring.api.health.HealthCheckRequest;
+import io.mooring.api.health.HealthListRequest;
+import io.mooring.api.internalpb.AuthCommand;
+import io.mooring.api.v3electionpb.CampaignRequest;
+import io.mooring.api.v3electionpb.LeaderRequest;
+import io.mooring.api.v3electionpb.ProclaimRequest;
+import io.mooring.api.v3electionpb.ResignRequest;
+import io.mooring.api.v3lockpb.LockRequest;
+import io.mooring.api.v3lockpb.UnlockRequest;
+import io.mooring.service.AuthService;
+import io.mooring.service.ClusterService;
+import io.mooring.service.ElectionService;
+import io.mooring.service.HealthService;
+import io.mooring.service.KvService;
+import io.mooring.service.LeaseService;
+import io.mooring.service.LockService;
+import io.mooring.service.MaintenanceService;
+import io.mooring.service.WatchService;
+import java.util.function.BiFunction;
+
+/** Routes the RPCs of etcd's API to the methods of the services. */
+public final class EtcdRoutes {
+
+  private EtcdRoutes() {}
+
+  /** Adds the KV service. */
+  public static void kv(GrpcRoutes routes, KvService kv) {
+    routes
+        .unary("/etcdserverpb.KV/Range", RangeRequest.parser(), kv::range)
+        .serverStream("/etcdserverpb.KV/RangeStream", RangeRequest.parser(), kv::rangeStream)
+        .unary("/etcdserverpb.KV/Put", PutRequest.parser(), kv::put)
+        .unary("/etcdserverpb.KV/DeleteRange", DeleteRangeRequest.parser(), kv::deleteRange)
+        .unary("/etcdserverpb.KV/Txn", TxnRequest.parser(), kv::txn)
+        .unary("/etcdserverpb.KV/Compact", CompactionRequest.parser(), kv::compact);
+  }
+
+  /** Adds the Watch service. */
+  public static void watch(GrpcRoutes routes, WatchService watch) {
+    routes.bidi("/etcdserverpb.Watch/Watch", WatchRequest.parser(), watch::watch);
+  }
+
+  /** Adds the Lease service. */
+  public static void lease(GrpcRoutes routes, LeaseService lease) {
+    String service = "/etcdserverpb.Lease/";
+    routes
+        .unary(service + "LeaseGrant", LeaseGrantRequest.parser(), lease::grant)
+        .unary(service + "LeaseRevoke", LeaseRevokeRequest.parser(), lease::revoke)
+        .bidi(service + "LeaseKeepAlive", LeaseKeepAliveRequest.parser(), lease::keepAlive)
+        .unary(service + "LeaseTimeToLive", LeaseTimeToLiveRequest.parser(), lease::timeToLive)
+        .unary(service + "LeaseLeases", LeaseLeasesRequest.parser(), lease::leases);
+  }
+
+  /** Adds the methods of the Maintenance service that are available. */
+  public static void maintenance(GrpcRoutes routes, MaintenanceService maintenance) {
+    routes
+        .unary("/etcdserverpb.Maintenance/Status", StatusRequest.parser(), maintenance::status)
+        .unary("/etcdserverpb.Maintenance/Alarm", AlarmRequest.parser(), maintenance::alarm)
+        .unary(
+            "/etcdserverpb.Maintenance/Defragment",
+            DefragmentRequest.parser(),
+            maintenance::defragment)
+        .unary(
+            "/etcdserverpb.Maintenance/Downgrade",
+            DowngradeRequest.parser(),
+            maintenance::downgrade)
+        .longUnary("/etcdserverpb.Maintenance/Hash", HashRequest.parser(), maintenance::hash)
+        .longUnary("/etcdserverpb.Maintenance/HashKV", HashKVRequest.parser(), maintenance::hashKv)
+        .serverStream(
+            "/etcdserverpb.Maintenance/Snapshot", SnapshotRequest.parser(), maintenance::snapshot)
+        .unary(
+            "/etcdserverpb.Maintenance/MoveLeader",
+            MoveLeaderRequest.parser(),
+            maintenance::moveLeader);
+  }
+
+  /** Adds the Cluster service. */
+  public static void cluster(GrpcRoutes routes, ClusterService cluster) {
+    String service = "/etcdserverpb.Cluster/";
+    routes
+        .unary(service + "MemberAdd", MemberAddRequest.parser(), cluster::memberAdd)
+        .unary(service + "MemberRemove", MemberRemoveRequest.parser(), cluster::memberRemove)
+        .unary(service + "MemberUpdate", MemberUpdateRequest.parser(), cluster::memberUpdate)
+        .unary(service + "MemberList", MemberListRequest.parser(), cluster::memberList)
+        .unary(service + "MemberPromote", MemberPromoteRequest.parser(), cluster::memberPromote);
+  }
+
+  /** Adds the Auth service. */
+  public static void auth(GrpcRoutes routes, AuthService auth) {
+    String service = "/etcdserverpb.Auth/";
+    routes
+        .unary(service + "Authenticate", AuthenticateRequest.parser(), auth::authenticate)
+        .unary(service + "UserAdd", AuthUserAddRequest.parser(), auth::userAdd)
+        .unary(
+            service + "UserChangePassword",
+            AuthUserChangePasswordRequest.parser(),
+            auth::userChangePassword);
+    replicated(
+        routes, auth, "AuthEnable", AuthEnableRequest.parser(), AuthCommand.Builder::setEnable);
+    replicated(
+        routes, auth, "AuthDisable", AuthDisableRequest.parser(), AuthCommand.Builder::setDisable);
+    replicated(
+        routes, auth, "AuthStatus", AuthStatusRequest.parser(), AuthCommand.Builder::setStatus);
+    replicated(
+        routes, auth, "UserGet", AuthUserGetRequest.parser(), AuthCommand.Builder::setUserGet);
+    replicated(
+        routes, auth, "UserList", AuthUserListRequest.parser(), AuthCommand.Builder::setUserList);
+    replicated(
+        routes,
+        auth,
+        "UserDelete",
+        AuthUserDeleteRequest.parser(),
+        AuthCommand.Builder::setUserDelete);
+    replicated(
+        routes,
+        auth,
+        "UserGrantRole",
+        AuthUserGrantRoleRequest.parser(),
+        AuthCommand.Builder::setUserGrantRole);
+    replicated(
+        routes,
+        auth,
+        "UserRevokeRole",
+        AuthUserRevokeRoleRequest.parser(),
+        AuthCommand.Builder::setUserRevokeRole);
+    replicated(
+        routes, auth, "RoleAdd", AuthRoleAddRequest.parser(), AuthCommand.Builder::setRoleAdd);
+    replicated(
+        routes, auth, "RoleGet", AuthRoleGetRequest.parser(), AuthCommand.Builder::setRoleGet);
+    replicated(
+        routes, auth, "RoleList", AuthRoleListRequest.parser(), AuthCommand.Builder::setRoleList);
+    replicated(
+        routes,
+        auth,
+        "RoleDelete",
+        AuthRoleDeleteRequest.parser(),
+        AuthCommand.Builder::setRoleDelete);
+    replicated(
+        routes,
+        auth,
+        "RoleGrantPermission",
+        AuthRoleGrantPermissionRequest.parser(),
+        AuthCommand.Builder::setRoleGrantPermission);
+    replicated(
+        routes,
+        auth,
+        "RoleRevokePermission",
+        AuthRoleRevokePermissionRequest.parser(),
+        AuthCommand.Builder::setRoleRevokePermission);
+  }
+
+  private static <Q extends MessageLite> void replicated(
+      GrpcRoutes routes,
+      AuthService auth,
+      String rpc,
+      Parser<Q> parser,
+      BiFunction<AuthCommand.Builder, Q, AuthCommand.Builder> toCommand) {
+    routes.unary(
+        "/etcdserverpb.Auth/" + rpc,
+        parser,
+        (context, request) ->
+            auth.propose(context, toCommand.apply(AuthCommand.newBuilder(), request)));
+  }
+
+  /** Adds the Lock service. */
+  public static void lock(GrpcRoutes routes, LockService lock) {
+    routes
+        .waiting("/v3lockpb.Lock/Lock", LockRequest.parser(), lock::lock)
+        .unary("/v3lockpb.Lock/Unlock", UnlockRequest.parser(), lock::unlock);
+  }
+
+  /** Adds the Election service. */
+  public static void election(GrpcRoutes routes, ElectionService election) {
+    String service = "/v3electionpb.Election/";
+    routes
+        .waiting(service + "Campaign", CampaignRequest.parser(), election::campaign)
+        .unary(service + "Proclaim", ProclaimRequest.parser(), election::proclaim)
+        .unary(service + "Leader", LeaderRequest.parser(), election::leader)
+        .endlessStream(service + "Observe", LeaderRequest.parser(), election::observe)
+        .unary(service + "Resign", ResignRequest.parser(), election::resign);
+  }
+
+  /** Adds the standard gRPC health service. */
+  public static void health(GrpcRoutes routes, HealthService health) {
+    routes
+        .unary("/grpc.health.v1.Health/Check", HealthCheckRequest.parser(), health::check)
+        .endlessStream("/grpc.health.v1.Health/Watch", HealthCheckRequest.parser(), health::watch)
+        .unary("/grpc.health.v1.Health/List", HealthListRequest.parser(), health::list);
+  }
+}

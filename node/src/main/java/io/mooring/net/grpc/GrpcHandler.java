@@ -1,0 +1,117 @@
+package io.mooring.net.grpc;
+
+import io.mooring.eventloop.Loop;
+import io.mooring.net.grpc.GrpcRoutes.Route;
+import io.mooring.net.http2.ServerStream;
+import io.mooring.service.Credentials;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives the gRPC requests of one client loop. It checks their headers, and starts a {@link
+ * UnaryCall} or a {@link StreamCall}, which decodes the messages and calls the service method from
+ * {@link GrpcRoutes}.
+ */
+public final class GrpcHandler {
+
+  private static final String IDENTITY = "identity";
+  private static final String GZIP = "gzip";
+  private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
+  private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
+
+  private final CallDispatcher calls;
+  private final RequestBudget requests;
+  private final GrpcRoutes routes;
+
+  /**
+   * Creates the handler of a loop.
+   *
+   * @param requests limits the request messages; shared by all loops of the member, like the stats
+   */
+  public GrpcHandler(
+      Loop loop,
+      RequestBudget requests,
+      GrpcRoutes routes,
+      GrpcStats stats,
+      LeaderGate leaderGate) {
+    this.calls = new CallDispatcher(loop, requests.maxMessageBytes(), routes, stats, leaderGate);
+    this.requests = requests;
+    this.routes = routes;
+  }
+
+  /** The calls of this loop, which other protocols may add to. */
+  public CallDispatcher calls() {
+    return calls;
+  }
+
+  /** Whether the content type of a request is gRPC. */
+  public static boolean isGrpc(Http2Headers headers) {
+    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    return type != null && type.toString().startsWith(GrpcTransport.CONTENT_TYPE);
+  }
+
+  /**
+   * Serves a request that {@link #isGrpc}.
+   *
+   * @param certificateUser the user that the client's certificate stands for, or null
+   */
+  public void handle(ServerStream stream, Http2Headers headers, @Nullable String certificateUser) {
+    CallMetadata metadata = CallMetadata.of(name -> Objects.toString(headers.get(name), null));
+    BadHeaders malformed = check(headers, metadata);
+    if (malformed != null) {
+      GrpcTransport.refuse(stream, malformed);
+      return;
+    }
+    String path = headers.path().toString();
+    Route<?> route = routes.byPath().get(path);
+    if (route == null) {
+      GrpcTransport.refuse(stream, BadHeaders.path(path));
+      return;
+    }
+    String encoding = headers.get(ENCODING, IDENTITY).toString();
+    if (!encoding.equals(IDENTITY) && !encoding.equals(GZIP) && !encoding.isEmpty()) {
+      GrpcTransport.refuse(stream, BadHeaders.encoding(encoding));
+      return;
+    }
+    GrpcTransport transport =
+        new GrpcTransport(stream, encoding.equals(GZIP), requests, calls.loop());
+    // A gateway in front of this member has a certificate that says nothing about its clients.
+    String user =
+        certificateUser == null || headers.contains(FROM_GATEWAY) ? null : certificateUser;
+    Call<?> call =
+        calls.create(route.method(), metadata, Credentials.of(metadata.token(), user), transport);
+    transport.deliverTo(call);
+    call.start();
+  }
+
+  /** Returns why a request is not valid gRPC, or null. The order is that of grpc-go. */
+  private static @Nullable BadHeaders check(Http2Headers headers, CallMetadata metadata) {
+    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    if (!isPlainGrpc(type)) {
+      return BadHeaders.contentType(type); // such as gRPC-Web
+    }
+    if (metadata.timeoutNs() == CallMetadata.MALFORMED_TIMEOUT) {
+      return BadHeaders.timeout(headers.get(CallMetadata.TIMEOUT));
+    }
+    CharSequence method = headers.method();
+    return HttpMethod.POST.asciiName().contentEquals(method) ? null : BadHeaders.method(method);
+  }
+
+  private static boolean isPlainGrpc(CharSequence type) {
+    int end = GrpcTransport.CONTENT_TYPE.length();
+    return type.length() == end || "+;".indexOf(type.charAt(end)) >= 0;
+  }
+
+  /**
+   * Called on the loop when the member stops. First all calls that end by themselves are answered,
+   * because a client cannot know whether an interrupted write was applied. Then the endless streams
+   * are ended, which clients open again on another member.
+   */
+  public void drain() {
+    calls.drain();
+  }
+}

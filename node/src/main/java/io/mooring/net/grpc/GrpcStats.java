@@ -1,0 +1,131 @@
+package io.mooring.net.grpc;
+
+import io.mooring.base.Check;
+import io.vertx.grpc.common.GrpcStatus;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts gRPC calls, messages and bytes over all client loops of a member. A request increments
+ * counters directly, without a lookup by label. Any thread.
+ */
+public final class GrpcStats {
+
+  private static final int MAX_CLIENT_VERSIONS = 32;
+  private static final int MAX_VERSION_LENGTH = 16;
+  private static final String UNKNOWN_VERSION = "unknown";
+
+  private final Map<String, MethodStats> methods = new HashMap<>();
+  private final Map<String, RequestsByClient> clients = new ConcurrentHashMap<>();
+  private final RequestsByClient unknownClient = new RequestsByClient();
+  private final boolean timed;
+  private final LongAdder receivedBytes = new LongAdder();
+  private final LongAdder sentBytes = new LongAdder();
+
+  /** Counts the calls by clients of one API version. */
+  public static final class RequestsByClient {
+    private final LongAdder unary = new LongAdder();
+    private final LongAdder stream = new LongAdder();
+
+    /** Unary calls that have begun. */
+    public long unary() {
+      return unary.sum();
+    }
+
+    /** Streams that have begun. */
+    public long stream() {
+      return stream.sum();
+    }
+  }
+
+  /** Creates counters for every RPC of the API, without durations. */
+  public GrpcStats() {
+    this(false);
+  }
+
+  /**
+   * Creates counters for every RPC of the API.
+   *
+   * @param timed whether to record the durations of calls too
+   */
+  public GrpcStats(boolean timed) {
+    this.timed = timed;
+    for (GrpcMethod method : EtcdApi.METHODS) {
+      methods.put(method.path(), new MethodStats());
+    }
+    clients.put(UNKNOWN_VERSION, unknownClient);
+  }
+
+  /** Returns the counters of an RPC. */
+  public MethodStats method(GrpcMethod method) {
+    return Check.present(methods.get(method.path()), "an RPC without counters");
+  }
+
+  /**
+   * Returns the calls that failed for the client because the server was unavailable, overloaded or
+   * too slow. A stream that its client has cancelled does not count.
+   */
+  public long failedCalls() {
+    long failed = 0;
+    for (GrpcMethod method : EtcdApi.METHODS) {
+      MethodStats stats = method(method);
+      failed += stats.handled(GrpcStatus.UNAVAILABLE);
+      failed += stats.handled(GrpcStatus.DEADLINE_EXCEEDED);
+      failed += stats.handled(GrpcStatus.RESOURCE_EXHAUSTED);
+      if (method.kind() == GrpcMethod.Kind.UNARY) {
+        failed += stats.handled(GrpcStatus.CANCELLED);
+      }
+    }
+    return failed;
+  }
+
+  /** Passes the counts to the visitor by the API version that clients send. */
+  public void forEachClient(BiConsumer<String, RequestsByClient> visitor) {
+    clients.forEach(visitor);
+  }
+
+  /** Whether the durations of calls are recorded. */
+  public boolean timed() {
+    return timed;
+  }
+
+  /** Bytes of all request messages. */
+  public long receivedBytes() {
+    return receivedBytes.sum();
+  }
+
+  /** Bytes of all reply messages. */
+  public long sentBytes() {
+    return sentBytes.sum();
+  }
+
+  void bytesReceived(int count) {
+    receivedBytes.add(count);
+  }
+
+  void bytesSent(int count) {
+    sentBytes.add(count);
+  }
+
+  /**
+   * Counts a call by its client's version. Clients may send any text as the version, so at most 32
+   * short ones are counted separately.
+   */
+  void clientCall(@Nullable String version, boolean unary) {
+    RequestsByClient client = unknownClient;
+    if (version != null) {
+      RequestsByClient known = clients.get(version);
+      if (known == null
+          && clients.size() < MAX_CLIENT_VERSIONS
+          && version.length() <= MAX_VERSION_LENGTH) {
+        known = clients.computeIfAbsent(version, v -> new RequestsByClient());
+      }
+      client = known == null ? unknownClient : known;
+    }
+    (unary ? client.unary : client.stream).increment();
+  }
+}

@@ -1,0 +1,252 @@
+package io.mooring.net.grpc;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Loop;
+import io.mooring.net.grpc.StatusMapper.Ending;
+import io.mooring.net.http2.HeaderBlock;
+import io.mooring.net.http2.ServerStream;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Error;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries a {@link Call} over a stream of HTTP/2. A response is headers, messages, and trailers
+ * with the status. Each message has gRPC's prefix:
+ *
+ * <pre>
+ * | 0 not compressed | length, 4 | message |
+ * </pre>
+ */
+final class GrpcTransport implements CallTransport, ServerStream.Listener, MessageReader.Receiver {
+  static final String CONTENT_TYPE = "application/grpc";
+
+  private static final List<String> RESPONSE_FIELDS =
+      List.of(":status", "200", "content-type", CONTENT_TYPE);
+  private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
+  private static final HeaderBlock OK = status(List.of(), Ending.OK);
+  private static final Runnable NOTHING = () -> {};
+  private static final int NO_PREFIX = -1;
+
+  private static final WireError COMPRESSED_WITHOUT_ENCODING =
+      new TransportError(
+          Code.INTERNAL, "grpc: compressed flag set with identity or empty encoding");
+
+  private final ServerStream stream;
+  private final boolean gzip;
+  private final int maxMessageBytes;
+  private final MessageReader messages;
+  private Runnable onDrain = NOTHING;
+
+  @SuppressWarnings("NullAway.Init") // set by deliverTo
+  private Call<?> call;
+
+  /**
+   * Creates the transport of a request.
+   *
+   * @param gzip whether the request messages may be compressed
+   * @param requests limits the request messages
+   */
+  GrpcTransport(ServerStream stream, boolean gzip, RequestBudget requests, Loop loop) {
+    this.stream = stream;
+    this.gzip = gzip;
+    this.maxMessageBytes = requests.maxMessageBytes();
+    this.messages = new MessageReader(stream, requests, loop, this);
+  }
+
+  // From the client to the call
+
+  /** Reports from now on to the call what the client does. */
+  void deliverTo(Call<?> receiver) {
+    call = receiver;
+    stream.listen(this);
+  }
+
+  @Override
+  public void onData(ByteBuf data, boolean last) {
+    messages.read(data, last);
+  }
+
+  @Override
+  public void onReset() {
+    call.clientLeft();
+  }
+
+  @Override
+  public void onMessage(byte[] message, boolean compressed) {
+    if (call.route().unary() != null) {
+      messages.stop(); // a second message would be ignored
+      deliver(message, compressed);
+    } else {
+      deliver(message, compressed);
+      messages.endShare();
+    }
+  }
+
+  private void deliver(byte[] message, boolean compressed) {
+    if (compressed && !gzip) {
+      call.refuseMessage(COMPRESSED_WITHOUT_ENCODING);
+      return;
+    }
+    try {
+      call.receive(compressed ? Codec.gunzip(message, maxMessageBytes) : message);
+    } catch (EtcdException refusal) {
+      call.refuseMessage(refusal.error());
+    }
+  }
+
+  @Override
+  public void onOversized(long bytes) {
+    call.refuseSize(bytes);
+  }
+
+  @Override
+  public void onFault(WireError fault) {
+    call.refuseMessage(fault);
+  }
+
+  @Override
+  public void onEnd() {
+    call.requestsEnded();
+  }
+
+  @Override
+  public void pauseRequests() {
+    messages.pause();
+  }
+
+  @Override
+  public void resumeRequests() {
+    messages.resume();
+  }
+
+  @Override
+  public void closed() {
+    messages.close();
+  }
+
+  // From the call to the client
+
+  @Override
+  public Future<Void> write(WireBuffer message) {
+    return send(message, NOTHING);
+  }
+
+  @Override
+  public boolean writesParts() {
+    return true;
+  }
+
+  @Override
+  public Future<Void> writePart(WireBuffer part, int messageBytes) {
+    if (!stream.answered()) {
+      stream.writeHeaders(HEADERS, false);
+    }
+    return sendChunks(part, messageBytes > 0 ? messageBytes : NO_PREFIX, NOTHING);
+  }
+
+  @Override
+  public Future<Void> finish(WireBuffer message, Runnable progress) {
+    Future<Void> written = send(message, progress);
+    stream.writeHeaders(OK, true);
+    return written;
+  }
+
+  private Future<Void> send(WireBuffer message, Runnable progress) {
+    if (!stream.answered()) {
+      stream.writeHeaders(HEADERS, false);
+    }
+    int size = message.size();
+    byte[] bytes = message.onlyChunk();
+    ByteBuf frame = bytes == null ? null : stream.tryWriteData(Codec.FRAME_HEADER_BYTES + size);
+    if (frame != null) {
+      frame.writeByte(0).writeInt(size).writeBytes(bytes, 0, size);
+      return Future.succeededFuture();
+    }
+    return sendChunks(message, size, progress);
+  }
+
+  private Future<Void> sendChunks(WireBuffer bytes, int prefixedSize, Runnable progress) {
+    List<ByteBuffer> chunks = bytes.chunks();
+    if (prefixedSize != NO_PREFIX) {
+      chunks.add(0, ByteBuffer.allocate(Codec.FRAME_HEADER_BYTES).putInt(1, prefixedSize));
+    }
+    Promise<Void> written = Promise.promise();
+    stream.writeData(chunks, false, new Delivery(written, progress));
+    return written.future();
+  }
+
+  private record Delivery(Promise<Void> promise, Runnable onProgress)
+      implements ServerStream.Delivery {
+    @Override
+    public void progress() {
+      onProgress.run();
+    }
+
+    @Override
+    public void done(boolean written) {
+      if (written) {
+        promise.complete();
+      } else {
+        promise.fail("the client has left");
+      }
+    }
+  }
+
+  @Override
+  public Future<Void> end(@Nullable WireError error) {
+    if (!stream.answered()) {
+      // The headers of a call that has sent nothing are its trailers, too.
+      Ending ending = error == null ? Ending.OK : StatusMapper.of(error);
+      stream.writeHeaders(status(RESPONSE_FIELDS, ending), true);
+    } else {
+      stream.writeHeaders(error == null ? OK : status(List.of(), StatusMapper.of(error)), true);
+    }
+    return Future.succeededFuture();
+  }
+
+  /** Answers a request for which no call is created. */
+  static void refuse(ServerStream stream, BadHeaders reason) {
+    List<String> fields =
+        List.of(":status", String.valueOf(reason.httpStatus()), "content-type", CONTENT_TYPE);
+    stream.writeHeaders(status(fields, StatusMapper.of(reason.error())), true);
+  }
+
+  private static HeaderBlock status(List<String> before, Ending ending) {
+    List<String> fields = new ArrayList<>(before);
+    Collections.addAll(fields, "grpc-status", ending.status().toString());
+    if (!ending.message().isEmpty()) {
+      Collections.addAll(fields, "grpc-message", ending.message());
+    }
+    return HeaderBlock.of(fields.toArray(String[]::new));
+  }
+
+  @Override
+  public void reset() {
+    stream.reset(Http2Error.ENHANCE_YOUR_CALM.code());
+  }
+
+  @Override
+  public boolean full() {
+    return stream.full();
+  }
+
+  @Override
+  public void onDrain(Runnable action) {
+    onDrain = action;
+  }
+
+  @Override
+  public void onDrain() {
+    onDrain.run();
+  }
+}

@@ -1,0 +1,164 @@
+package io.mooring.net.grpc;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.read.ReplyBuffer;
+import io.mooring.service.CallContext;
+import io.mooring.service.ReplyStream;
+import io.mooring.service.RequestHandler;
+import org.jspecify.annotations.Nullable;
+
+/** A call with a stream of replies, to one request or to a stream of requests. */
+final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplyStream {
+
+  private static final Runnable NOTHING = () -> {};
+
+  private Runnable onClose = NOTHING;
+
+  /** Handles the requests of a bidirectional call; null for a call with one request. */
+  private @Nullable RequestHandler<Q> requests;
+
+  /** Whether the call was passed to its service. */
+  private boolean begun;
+
+  /**
+   * Creates the call.
+   *
+   * @param refusal what its metadata is refused with, or null
+   */
+  StreamCall(
+      CallDispatcher calls,
+      GrpcRoutes.Route<Q> route,
+      CallTransport transport,
+      CallContext context,
+      @Nullable WireError refusal) {
+    super(calls, route, transport, context, refusal);
+  }
+
+  /** Passes a bidirectional call to its service. Other calls wait for their request. */
+  @Override
+  void onStart() {
+    WireError error = calls().learnerGuard().stream(route().method().path());
+    if (error == null) {
+      error = refusal();
+    }
+    if (error != null) {
+      fail(error);
+    } else if (route().bidi() != null) {
+      begun = true;
+      requests = route().bidi().open(context(), this);
+    }
+  }
+
+  @Override
+  void onMessage(Q message) {
+    if (requests != null) {
+      requests.onRequest(message);
+    } else if (!begun && route().serverStream() != null) {
+      begun = true;
+      route().serverStream().call(context(), message, this);
+    }
+  }
+
+  @Override
+  void onRequestEnd() {
+    if (!begun) {
+      finish(new TransportError(Code.INTERNAL, "unexpected EOF"));
+    } else if (requests != null) {
+      requests.onHalfClose();
+    }
+  }
+
+  @Override
+  void onClosed() {
+    Runnable action = onClose;
+    onClose = NOTHING;
+    action.run();
+  }
+
+  @Override
+  boolean endless() {
+    return route().endless();
+  }
+
+  @Override
+  String decodeErrorPrefix() {
+    return route().method().kind() == GrpcMethod.Kind.UNARY
+        ? UnaryCall.DECODE_ERROR_PREFIX
+        : "grpc: failed to unmarshal the received message";
+  }
+
+  @Override
+  public boolean full() {
+    return !isClosed() && transport().full();
+  }
+
+  @Override
+  public void send(ReplyBuffer reply) {
+    write(reply);
+  }
+
+  @Override
+  public boolean takesParts() {
+    return transport().writesParts();
+  }
+
+  @Override
+  public void sendPart(ReplyBuffer part, int messageBytes) {
+    writePart(part, messageBytes);
+  }
+
+  @Override
+  public void reset() {
+    if (!isClosed()) {
+      resetUnread();
+    }
+  }
+
+  @Override
+  public void onDrain(Runnable action) {
+    if (!isClosed()) {
+      transport().onDrain(action);
+    }
+  }
+
+  @Override
+  public void onClose(Runnable action) {
+    if (isClosed()) {
+      action.run();
+    } else {
+      onClose = action;
+    }
+  }
+
+  @Override
+  public void end() {
+    finish();
+  }
+
+  @Override
+  public void fail(WireError error) {
+    finish(error);
+  }
+
+  @Override
+  public void fail(Throwable cause) {
+    finish(StatusMapper.errorOf(cause, route().method().path()));
+  }
+
+  @Override
+  public void pauseRequests() {
+    if (!isClosed()) {
+      transport().pauseRequests();
+    }
+  }
+
+  @Override
+  public void resumeRequests() {
+    if (!isClosed()) {
+      transport().resumeRequests();
+    }
+  }
+}

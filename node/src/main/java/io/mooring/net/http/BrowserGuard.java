@@ -1,0 +1,154 @@
+package io.mooring.net.http;
+
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.HostAndPort;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Protects the server from web pages. A page of any web site can make the browser that shows it
+ * send requests to a server inside the network, or to one on the same machine. Browsers say which
+ * site a request comes from, and three rules follow from that:
+ *
+ * <ul>
+ *   <li>A request that may change something must come from a page of this server, or from a web
+ *       site that {@code --cors} names.
+ *   <li>Only pages of the sites that {@code --cors} names may read responses.
+ *   <li>Without TLS, the host name of a request must be one of {@code --host-whitelist}. Otherwise
+ *       a site could point its own name to this server, and so pass for a page of it (DNS
+ *       rebinding).
+ * </ul>
+ *
+ * <p>Other programs send none of these headers and are not affected. One for each client loop.
+ */
+public final class BrowserGuard implements Handler<HttpServerRequest> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BrowserGuard.class);
+  private static final String ANY = "*";
+
+  private final Set<String> origins;
+  private final Set<String> hosts;
+  private final Handler<HttpServerRequest> next;
+
+  /**
+   * Creates the guard of a loop.
+   *
+   * @param origins web sites such as {@code https://console.example}, or {@code *} for all
+   * @param hosts host names without ports, or {@code *} for all
+   * @param next handles the requests that pass
+   */
+  public BrowserGuard(Set<String> origins, Set<String> hosts, Handler<HttpServerRequest> next) {
+    this.origins = origins.stream().map(BrowserGuard::normal).collect(Collectors.toSet());
+    this.hosts = hosts;
+    this.next = next;
+  }
+
+  @Override
+  public void handle(HttpServerRequest request) {
+    String host = hostName(request);
+    if (!request.isSSL() && !hosts.contains(ANY) && !hosts.contains(host)) {
+      refuseHost(request, host);
+      return;
+    }
+    String origin = request.getHeader(HttpHeaders.ORIGIN);
+    boolean allowed = origins.contains(ANY) || (origin != null && origins.contains(normal(origin)));
+    if (allowed) {
+      allowPages(request.response(), origins.contains(ANY) ? ANY : String.valueOf(origin));
+    }
+    if (request.method().equals(HttpMethod.OPTIONS)) {
+      request.response().end();
+    } else if (!allowed && mayChange(request) && isFromOtherSite(request, origin)) {
+      refuseOrigin(request, String.valueOf(origin));
+    } else {
+      next.handle(request);
+    }
+  }
+
+  /** Returns the host that the client wants to reach, without brackets around an IPv6 address. */
+  private static String hostName(HttpServerRequest request) {
+    HostAndPort authority = request.authority();
+    String host = authority == null ? "" : authority.host();
+    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+  }
+
+  /** Tells the browser that pages of a site may send requests and read the responses. */
+  private static void allowPages(HttpServerResponse response, String origin) {
+    response
+        .putHeader("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE")
+        .putHeader("Access-Control-Allow-Origin", origin)
+        .putHeader("Access-Control-Allow-Headers", "accept, content-type, authorization");
+    if (!origin.equals(ANY)) {
+      response.putHeader(HttpHeaders.VARY, "Origin");
+    }
+  }
+
+  /** Whether a request can do more than read. A WebSocket opens with GET and can do anything. */
+  private static boolean mayChange(HttpServerRequest request) {
+    HttpMethod method = request.method();
+    boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
+    return !reads || request.getHeader(HttpHeaders.UPGRADE) != null;
+  }
+
+  private static boolean isFromOtherSite(HttpServerRequest request, @Nullable String origin) {
+    // Browsers send this to https and to localhost only. It is right even behind a proxy that
+    // replaces the host name.
+    String site = request.getHeader("Sec-Fetch-Site");
+    if (site != null) {
+      return !site.equals("same-origin") && !site.equals("none");
+    }
+    if (origin == null) {
+      return false;
+    }
+    HostAndPort here = request.authority();
+    String scheme = origin.substring(0, Math.max(0, origin.indexOf("://")));
+    return here == null || !normal(scheme + "://" + here).equals(normal(origin));
+  }
+
+  /** Returns an origin in lower case and without the port that its scheme implies. */
+  private static String normal(String origin) {
+    String lower = origin.toLowerCase(Locale.ROOT);
+    String port = lower.startsWith("https:") ? ":443" : ":80";
+    return lower.endsWith(port) ? lower.substring(0, lower.length() - port.length()) : lower;
+  }
+
+  private void refuseHost(HttpServerRequest request, String host) {
+    LOG.warn("a request for host {} was refused; see --host-whitelist", host);
+    request
+        .response()
+        .setStatusCode(421)
+        .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
+        .putHeader("X-Content-Type-Options", "nosniff")
+        .end(
+            """
+            This server does not know the host name "%s" of your request.
+
+            Add the name to --host-whitelist, or use TLS. The check protects against web sites that
+            point their own name to this server (DNS rebinding, CVE-2018-5702).
+            """
+                .formatted(host));
+  }
+
+  private void refuseOrigin(HttpServerRequest request, String origin) {
+    LOG.warn("a request from a page of {} was refused; see --cors", origin);
+    request
+        .response()
+        .setStatusCode(403)
+        .putHeader(HttpHeaders.CONTENT_TYPE, HttpRoutes.JSON)
+        .end(
+            new JsonObject()
+                .put("code", 7)
+                .put(
+                    "message",
+                    "mooring: pages of " + origin + " may not call this server; see --cors")
+                .toBuffer());
+  }
+}

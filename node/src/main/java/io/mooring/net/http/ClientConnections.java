@@ -1,0 +1,296 @@
+package io.mooring.net.http;
+
+import io.mooring.base.Check;
+import io.mooring.base.Limits;
+import io.mooring.net.http2.ServerConnection;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.vertx.core.net.impl.ShutdownEvent;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The client connections of a member: how many there may be, and which ones the server ends.
+ *
+ * <pre>
+ *   accepted       {@link #admit} counts it, or closes it when there are too many
+ *   first request  must come within 10 s; then one of these follows
+ *   HTTP/2         {@link Http2Guard} against floods of frames, {@link Keepalive} against clients
+ *                  that have vanished
+ *   HTTP/1.1       {@link IdleHttpTimeout}, and {@link Http1Shutdown} when the member stops
+ * </pre>
+ *
+ * Any thread, except where noted.
+ */
+public final class ClientConnections {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);
+
+  /** Heap that an idle connection takes, and an open call. */
+  private static final int CONNECTION_BYTES = 8 << 10;
+
+  private static final int STREAM_BYTES = 6 << 10;
+
+  private static final String FIRST_REQUEST = "first-request";
+
+  /** The name that Vert.x gives to its own handler, the last one in the pipeline. */
+  static final String VERTX_HANDLER = "handler";
+
+  private final Settings settings;
+  private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger streams = new AtomicInteger();
+  private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
+
+  private volatile int maxConnections;
+
+  private volatile boolean listening;
+
+  /** Ports of the client listeners; connections to other ports are not counted. */
+  private volatile Set<Integer> ports = Set.of();
+
+  /**
+   * Settings of client connections. Durations are in nanoseconds.
+   *
+   * @param maxConnections connections that may be open, 1 or more
+   * @param maxStreams calls that may be open on all connections together
+   * @param minPingNs clients may not ping more often; 0 for 5 minutes, as in gRPC
+   * @param pingIntervalNs the server pings a client from which nothing has come for this time; 0
+   *     for never
+   * @param pingTimeoutNs the connection closes if no answer to a ping comes within this time
+   */
+  public record Settings(
+      int maxConnections, int maxStreams, long minPingNs, long pingIntervalNs, long pingTimeoutNs) {
+
+    /** The default limits, and etcd's defaults for pings. */
+    public static final Settings DEFAULT =
+        new Settings(
+            Limits.CONNECTIONS,
+            streamsOfHeap(),
+            TimeUnit.SECONDS.toNanos(5),
+            TimeUnit.HOURS.toNanos(2),
+            TimeUnit.SECONDS.toNanos(20));
+
+    /** Returns how many open calls the heap has room for. */
+    public static int streamsOfHeap() {
+      return Limits.countInHeap(Limits.STREAMS_HEAP_PART, STREAM_BYTES);
+    }
+  }
+
+  /** Why the server has ended or refused a connection. */
+  public enum Reason {
+    TOO_MANY("there are too many connections", true),
+    NO_REQUEST("no request has come", false),
+    IDLE("it was idle", false),
+    VANISHED("the client does not answer pings", false),
+    PINGS("the client sends too many pings", true),
+    CANCELS("the client cancels too many calls before their answer", true),
+    MALFORMED("the client sends too many malformed frames", true),
+    CONTROL_FRAMES("the client sends too many control frames", true);
+
+    private final String text;
+    private final boolean abuse;
+
+    Reason(String text, boolean abuse) {
+      this.text = text;
+      this.abuse = abuse;
+    }
+
+    /** The value of the metric's label. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** Creates the table of a member without connections. */
+  public ClientConnections(Settings settings) {
+    this.settings = settings;
+    this.maxConnections = settings.maxConnections();
+    for (Reason reason : Reason.values()) {
+      ended.put(reason, new LongAdder());
+    }
+  }
+
+  /**
+   * Begins to count and limit the connections to these ports. The operating system and the heap may
+   * permit fewer connections than the settings. Reads a file.
+   */
+  public void limit(List<Integer> clientPorts) {
+    lowerTo(openFileLimit() - Limits.RESERVED_FILES, "the limit on open files (ulimit -n)");
+    lowerTo(
+        Limits.countInHeap(Limits.CONNECTIONS_HEAP_PART, CONNECTION_BYTES), "the size of the heap");
+    ports = Set.copyOf(clientPorts);
+  }
+
+  private void lowerTo(long possible, String reason) {
+    if (possible < maxConnections) {
+      maxConnections = (int) Math.max(1, possible);
+      LOG.info("at most {} client connections, because of {}", maxConnections, reason);
+    }
+  }
+
+  /**
+   * Returns how many files and sockets the process may open. The management classes of the JVM know
+   * it on every system, but take a tenth of the time of a start to load.
+   */
+  private static int openFileLimit() {
+    try {
+      for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
+        if (line.startsWith("Max open files")) {
+          String soft = line.substring("Max open files".length()).strip().split(" ", 2)[0];
+          return soft.matches("[0-9]{1,9}") ? Integer.parseInt(soft) : Integer.MAX_VALUE;
+        }
+      }
+    } catch (IOException e) {
+      LOG.debug("the limit on open files is unknown", e);
+    }
+    return Integer.MAX_VALUE;
+  }
+
+  /** Whether all client ports accept connections: not during the start, nor once a stop begins. */
+  public boolean listening() {
+    return listening;
+  }
+
+  void setListening(boolean value) {
+    listening = value;
+  }
+
+  /** Connections to the client ports that are open now. */
+  public int open() {
+    return open.get();
+  }
+
+  /** Open calls of all clients; a connection may count for some that have just ended. */
+  public int streams() {
+    return streams.get();
+  }
+
+  /** Reserves memory for a call; false when there is none. */
+  boolean takeStream() {
+    if (streams.incrementAndGet() > settings.maxStreams()) {
+      streams.decrementAndGet();
+      return false;
+    }
+    return true;
+  }
+
+  /** Returns the memory of calls that have ended. */
+  void returnStreams(int count) {
+    streams.addAndGet(-count);
+  }
+
+  /** Passes on how many connections the server has ended for each reason. */
+  public void forEachReason(BiConsumer<Reason, Long> visitor) {
+    ended.forEach((reason, count) -> visitor.accept(reason, count.sum()));
+  }
+
+  /**
+   * Decides about a connection that was just accepted. Nothing has read from it yet, so a refused
+   * one costs almost nothing.
+   *
+   * @return false if the connection was closed
+   */
+  boolean admit(Channel accepted) {
+    if (!ports.contains(portOf(accepted.parent().localAddress()))) {
+      return true;
+    }
+    if (open.incrementAndGet() > maxConnections) {
+      open.decrementAndGet();
+      ended(Reason.TOO_MANY, accepted);
+      accepted.unsafe().closeForcibly();
+      return false;
+    }
+    accepted.closeFuture().addListener(closed -> open.decrementAndGet());
+    accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
+    return true;
+  }
+
+  private static int portOf(@Nullable SocketAddress address) {
+    return address instanceof InetSocketAddress internet ? internet.getPort() : 0;
+  }
+
+  /** Adds the handlers that protect the member from an HTTP/1.1 connection. Called on its loop. */
+  void guardHttp1(Channel channel) {
+    addTimer(channel, new IdleHttpTimeout(this), channel.pipeline().context(VERTX_HANDLER));
+    channel.pipeline().addBefore(VERTX_HANDLER, null, new Http1Shutdown());
+  }
+
+  /** Adds the keepalive to a connection that {@code http2} has taken over. Called on its loop. */
+  void guardHttp2(Channel channel, ServerConnection http2) {
+    addTimer(channel, new Keepalive(http2, this), channel.pipeline().context(http2));
+  }
+
+  private static void addTimer(Channel channel, ConnectionTimer timer, ChannelHandlerContext next) {
+    ChannelPipeline pipeline = channel.pipeline();
+    if (pipeline.get(FIRST_REQUEST) != null) {
+      pipeline.remove(FIRST_REQUEST);
+    }
+    pipeline.addBefore(next.name(), null, timer);
+  }
+
+  Settings settings() {
+    return settings;
+  }
+
+  /** Counts a connection that the server ends, and logs it if the client is to blame. */
+  void ended(Reason reason, Channel channel) {
+    Check.present(ended.get(reason), "a reason without a count").increment();
+    LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
+        .log("the connection of {} ends: {}", channel.remoteAddress(), reason.text);
+  }
+
+  /**
+   * Closes a connection immediately. The HTTP/2 handler would first send a GOAWAY frame, and wait
+   * for ever if the client does not read.
+   */
+  static void close(Channel channel) {
+    ChannelHandlerContext first = channel.pipeline().firstContext();
+    if (first != null) {
+      first.close();
+    }
+  }
+
+  /**
+   * Closes a connection that has sent no request in time, such as one with endless headers, or none
+   * until the member stops. Vert.x would wait for it as for an open call.
+   */
+  private final class FirstRequestTimeout extends ConnectionTimer {
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      schedule(context, TimeUnit.SECONDS.toNanos(Limits.FIRST_REQUEST_SECONDS));
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (event instanceof ShutdownEvent) {
+        ClientConnections.close(context.channel());
+      } else {
+        context.fireUserEventTriggered(event);
+      }
+    }
+
+    @Override
+    void expired(ChannelHandlerContext context) {
+      ended(Reason.NO_REQUEST, context.channel());
+      ClientConnections.close(context.channel());
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package io.mooring.net.http;
+
+import static io.mooring.net.http.ClientConnections.VERTX_HANDLER;
+
+import io.mooring.base.Check;
+import io.mooring.base.Limits;
+import io.mooring.eventloop.NettyChannel;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.grpc.GrpcHandler;
+import io.mooring.net.http.ClientListener.Traffic;
+import io.mooring.net.http2.ServerConnection;
+import io.mooring.net.http2.StreamRelay;
+import io.mooring.net.tls.CertificateUser;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.flush.FlushConsolidationHandler;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entry point of every client request. It listens on the client addresses with one event loop
+ * and passes each request to the gRPC or the HTTP side of that loop.
+ *
+ * <p>A member deploys one verticle for each client loop. All of them share the addresses, and
+ * Vert.x distributes the connections. A connection stays on its loop, and so do its requests: only
+ * consensus, the reader threads and other members do work elsewhere, and their results return to
+ * this loop.
+ *
+ * <p>The way of a {@code Put}:
+ *
+ * <pre>
+ * ServerConnection              a stream of HTTP/2 with gRPC's content type
+ *   GrpcHandler.handle          path, encoding, metadata, deadline
+ *     UnaryCall.onMessage       decoded message, learner guard
+ *       KvService.put           quota, validation
+ *         Proposer.propose      size; then consensus replicates and applies the command
+ *         Proposer.reply        encoded response with its header
+ *     UnaryCall.finish          response and trailers, in one write
+ * </pre>
+ */
+final class ClientVerticle extends VerticleBase {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientVerticle.class);
+
+  private static final int MAX_PENDING_FLUSHES = 1024;
+
+  private final List<ClientListener> listeners;
+  private final ClientConnections connections;
+  private final Function<VertxLoop, ClientHandlers> handlersOf;
+  private final List<HttpServer> servers = new ArrayList<>();
+  private Runnable drain = () -> {};
+
+  /**
+   * Creates the verticle of one client loop.
+   *
+   * @param handlersOf builds the loop's handlers; called on the loop, before anything listens
+   */
+  ClientVerticle(
+      List<ClientListener> listeners,
+      ClientConnections connections,
+      Function<VertxLoop, ClientHandlers> handlersOf) {
+    this.listeners = listeners;
+    this.connections = connections;
+    this.handlersOf = handlersOf;
+  }
+
+  @Override
+  public Future<?> start() {
+    ClientHandlers handlers = handlersOf.apply(new VertxLoop(context));
+    drain = handlers.grpc()::drain;
+    List<Future<HttpServer>> listening = new ArrayList<>();
+    for (int i = 0; i < listeners.size(); i++) {
+      ClientListener listener = listeners.get(i);
+      HttpServer server =
+          vertx
+              .createHttpServer(listener.options())
+              .connectionHandler(connection -> accept(handlers, listener, connection))
+              .requestHandler(request -> dispatch(handlers, listener, request));
+      servers.add(server);
+      // With port 0 each verticle would get a port of its own. The same id gives all of them one.
+      SocketAddress address = listener.address();
+      boolean anyPort = address.isInetSocket() && address.port() == 0;
+      listening.add(
+          server.listen(anyPort ? SocketAddress.sharedRandomPort(i + 1, address.host()) : address));
+    }
+    return Future.all(listening);
+  }
+
+  private void accept(ClientHandlers handlers, ClientListener listener, HttpConnection connection) {
+    // Clients disconnect at any time. Without this handler Vert.x logs each of them as an error.
+    connection.exceptionHandler(cause -> LOG.debug("a client connection broke", cause));
+    if (listener.tls() != null) {
+      listener.tls().accepted(connection);
+    }
+    Channel channel = Check.present(NettyChannel.of(connection), "a connection without a channel");
+    Http2ConnectionHandler backend = NettyChannel.http2(connection);
+    if (backend != null) {
+      takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));
+    } else {
+      // Vert.x flushes each event of a watch. This handler flushes those of a turn together.
+      channel
+          .pipeline()
+          .addBefore(VERTX_HANDLER, null, new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true));
+      connections.guardHttp1(channel);
+    }
+  }
+
+  /**
+   * Takes over an HTTP/2 connection, of which Vert.x has read the settings and nothing else; see
+   * {@link PrefaceSplitter}. From now on Vert.x gets only the requests that are not gRPC.
+   *
+   * @param user what the client's certificate stands for, or null
+   */
+  private void takeOver(
+      Channel channel,
+      Http2ConnectionHandler backend,
+      ClientListener listener,
+      GrpcHandler grpc,
+      @Nullable String user) {
+    StreamRelay relay = new StreamRelay();
+    ServerConnection.Settings settings =
+        new ServerConnection.Settings(
+            listener.maxConcurrentStreams(),
+            Limits.streamWindowBytes(),
+            backend.decoder().flowController().windowSize(backend.connection().connectionStream()),
+            backend.encoder().flowController().initialWindowSize());
+    ServerConnection http2 =
+        new ServerConnection(
+            channel,
+            settings,
+            new Http2Guard(channel, connections, listener.tls() == null),
+            (stream, headers) -> {
+              if (listener.traffic() != Traffic.HTTP && GrpcHandler.isGrpc(headers)) {
+                grpc.handle(stream, headers, user);
+              } else {
+                relay.relay(stream, headers);
+              }
+            });
+    channel
+        .pipeline()
+        .addBefore(VERTX_HANDLER, null, new InContext())
+        .addBefore(VERTX_HANDLER, null, http2)
+        .addBefore(VERTX_HANDLER, null, relay);
+    connections.guardHttp2(channel, http2);
+  }
+
+  /** Runs the following handlers in the verticle's context, where Vert.x notices a blocked loop. */
+  private final class InContext extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext next, Object message) {
+      ((ContextInternal) context).dispatch(message, next::fireChannelRead);
+    }
+  }
+
+  private static void dispatch(
+      ClientHandlers handlers, ClientListener listener, HttpServerRequest request) {
+    if (listener.traffic() != Traffic.GRPC) {
+      handlers.http().handle(request);
+    } else {
+      request.response().setStatusCode(415).end();
+    }
+  }
+
+  /**
+   * Tells every connection that no new call is accepted (HTTP/2 GOAWAY). A connection closes when
+   * its client has got the reply to its last call.
+   */
+  @Override
+  public Future<?> stop() {
+    List<Future<Void>> closed = new ArrayList<>();
+    for (HttpServer server : servers) {
+      closed.add(server.shutdown(ServerConnection.SHUTDOWN_SECONDS, TimeUnit.SECONDS));
+    }
+    drain.run();
+    return Future.join(closed);
+  }
+
+  /** The bound ports, in the order of the listeners. Any thread, after the start. */
+  List<Integer> ports() {
+    return servers.stream().map(HttpServer::actualPort).toList();
+  }
+}

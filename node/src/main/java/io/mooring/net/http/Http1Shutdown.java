@@ -1,0 +1,60 @@
+package io.mooring.net.http;
+
+import io.mooring.net.http2.ServerConnection;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameEncoder;
+import io.vertx.core.net.impl.ShutdownEvent;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Lets the last response of an HTTP/1.1 connection arrive whole when the member stops. Vert.x then
+ * closes as soon as a response has ended, and Netty would drop what the socket has not taken yet.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports results through the promises
+final class Http1Shutdown extends ConnectionTimer {
+
+  private boolean stopping;
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ShutdownEvent) {
+      stopping = true;
+      schedule(context, TimeUnit.SECONDS.toNanos(ServerConnection.SHUTDOWN_SECONDS));
+      if (context.pipeline().get(WebSocketFrameEncoder.class) != null) {
+        return; // Vert.x would close within a message. The call closes the WebSocket at its end.
+      }
+    }
+    context.fireUserEventTriggered(event);
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (stopping
+        && message instanceof HttpResponse response
+        && response.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
+      // Otherwise the client would send its next request into a closed connection.
+      response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+    }
+    context.write(message, promise);
+  }
+
+  @Override
+  public void close(ChannelHandlerContext context, ChannelPromise promise) {
+    if (stopping) {
+      context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> context.close(promise));
+    } else {
+      context.close(promise);
+    }
+  }
+
+  @Override
+  void expired(ChannelHandlerContext context) {
+    ClientConnections.close(context.channel());
+  }
+}

@@ -1,0 +1,152 @@
+package io.mooring.net.http;
+
+import io.mooring.base.Limits;
+import io.mooring.net.http.ClientConnections.Reason;
+import io.mooring.net.http2.ConnectionGuard;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Ends an HTTP/2 connection whose client causes work with frames that are no requests. All of these
+ * frames are legal, so only their number tells an attack from normal use; see {@link Limits}. It
+ * also refuses calls while too many are open on all connections together.
+ *
+ * <p>Netty's reader of frames has a guard of its own against endless headers.
+ *
+ * <p>Without TLS, pings have gRPC's rule: a client may send one every five seconds while it has an
+ * open call, else one every two hours. Each data frame from the server allows one more, since
+ * clients measure their bandwidth by pings. The third ping too many ends the connection with the
+ * text {@code too_many_pings}, after which clients double their interval. With TLS, etcd serves
+ * gRPC through Go's HTTP server, which has no such rule.
+ */
+final class Http2Guard implements ConnectionGuard {
+
+  private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(Limits.ABUSE_PERIOD_SECONDS);
+
+  private static final int TOLERATED_PINGS = 2;
+  private static final long PING_WITHOUT_CALL_NS = TimeUnit.HOURS.toNanos(2);
+
+  /** gRPC's default, for the setting 0. */
+  private static final long DEFAULT_MIN_PING_NS = TimeUnit.MINUTES.toNanos(5);
+
+  private final Channel channel;
+  private final ClientConnections connections;
+  private final boolean limitsPings;
+  private final long minPingNs;
+  private final Rate unansweredCancels = new Rate(Limits.UNANSWERED_CANCELS);
+  private final Rate malformedCalls = new Rate(Limits.MALFORMED_CALLS);
+  private final Rate controlFrames = new Rate(Limits.CONTROL_FRAMES);
+  private final Rate flowControlFrames = new Rate(Limits.FLOW_CONTROL_FRAMES);
+
+  /**
+   * Open calls for which this connection has reserved memory. It keeps some of what it needed
+   * before, so that a busy connection does not change the common counter with every call.
+   */
+  private int reservedStreams;
+
+  private boolean pinged;
+
+  private long lastPingNs;
+  private int excessPings;
+
+  Http2Guard(Channel channel, ClientConnections connections, boolean limitsPings) {
+    this.channel = channel;
+    this.connections = connections;
+    this.limitsPings = limitsPings;
+    long configuredNs = connections.settings().minPingNs();
+    this.minPingNs = configuredNs > 0 ? configuredNs : DEFAULT_MIN_PING_NS;
+    channel.closeFuture().addListener(closed -> returnStreams(0));
+  }
+
+  /** Finds out whether something happens more often than allowed. */
+  private static final class Rate {
+
+    private final int limit;
+    private int count;
+    private long sinceNs = System.nanoTime();
+
+    Rate(int limit) {
+      this.limit = limit;
+    }
+
+    /** Counts an event; true if it is one too many within a period. */
+    boolean exceeded() {
+      if (++count <= limit) {
+        return false;
+      }
+      long nowNs = System.nanoTime();
+      boolean tooFast = nowNs - sinceNs < PERIOD_NS;
+      sinceNs = nowNs;
+      count = 0;
+      return tooFast;
+    }
+  }
+
+  @Override
+  public void count(Event event) throws Http2Exception {
+    switch (event) {
+      case UNANSWERED_CANCEL -> count(unansweredCancels, Reason.CANCELS, "too many calls canceled");
+      case MALFORMED_STREAM -> count(malformedCalls, Reason.MALFORMED, "too many malformed calls");
+      case CONTROL_FRAME -> count(controlFrames, Reason.CONTROL_FRAMES, "too many control frames");
+      case FLOW_CONTROL_FRAME ->
+          count(flowControlFrames, Reason.CONTROL_FRAMES, "too many control frames");
+    }
+  }
+
+  private void count(Rate rate, Reason reason, String text) throws Http2Exception {
+    if (rate.exceeded()) {
+      throw end(reason, text);
+    }
+  }
+
+  @Override
+  public void ping(boolean hasStream, boolean responded) throws Http2Exception {
+    count(Event.FLOW_CONTROL_FRAME);
+    if (!limitsPings) {
+      return;
+    }
+    long nowNs = channel.eventLoop().ticker().nanoTime();
+    if (responded) {
+      excessPings = 0;
+    } else if (pinged && nowNs - lastPingNs < (hasStream ? minPingNs : PING_WITHOUT_CALL_NS)) {
+      excessPings++;
+    }
+    pinged = true;
+    lastPingNs = nowNs;
+    if (excessPings > TOLERATED_PINGS) {
+      throw end(Reason.PINGS, "too_many_pings");
+    }
+  }
+
+  private Http2Exception end(Reason reason, String text) {
+    connections.ended(reason, channel);
+    return Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, text);
+  }
+
+  @Override
+  public boolean admitStream(int openStreams) {
+    if (openStreams < reservedStreams) {
+      return true;
+    }
+    // A closed channel has returned its memory for the last time.
+    if (!channel.isOpen() || !connections.takeStream()) {
+      return false;
+    }
+    reservedStreams++;
+    return true;
+  }
+
+  @Override
+  public void streamClosed(int openStreams) {
+    if (4 * (openStreams + 1) <= reservedStreams) {
+      returnStreams(reservedStreams / 2);
+    }
+  }
+
+  private void returnStreams(int kept) {
+    connections.returnStreams(reservedStreams - kept);
+    reservedStreams = kept;
+  }
+}

@@ -1,0 +1,231 @@
+package io.mooring.net.http;
+
+import io.mooring.service.DebugVariables;
+import io.mooring.service.MemberInfo;
+import io.mooring.service.Probes;
+import io.mooring.service.Probes.Check;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.internal.http.HttpServerRequestInternal;
+import io.vertx.core.internal.http.HttpServerRequestWrapper;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles HTTP/1.1 requests: version, health checks and metrics, with etcd's exact response bodies,
+ * and a root page that lists them. As in etcd, only GET is allowed, not even HEAD. One for each
+ * client loop.
+ */
+public final class HttpRoutes implements Handler<HttpServerRequest> {
+
+  private static final String TEXT = "text/plain; charset=utf-8";
+  static final String JSON = "application/json";
+
+  /** The path of etcd's debug variables. */
+  public static final String DEBUG_VARS = "/debug/vars";
+
+  private final Probes probes;
+  private final MetricsPage metrics;
+  private final Router router;
+
+  /** Renders the metrics. */
+  @FunctionalInterface
+  public interface MetricsPage {
+    /**
+     * Renders all metrics.
+     *
+     * @param accept the client's Accept header, empty for none
+     * @return completes on the client loop
+     */
+    Future<Page> render(String accept);
+  }
+
+  /** A rendered page. */
+  public record Page(String contentType, Buffer body) {}
+
+  /** Creates the routes of a loop. */
+  public HttpRoutes(
+      Vertx vertx,
+      MemberInfo member,
+      Probes probes,
+      MetricsPage metrics,
+      DebugVariables variables) {
+    this.probes = probes;
+    this.metrics = metrics;
+    this.router = Router.router(vertx);
+    RootPage root = new RootPage(member);
+    get("/", context -> rootPage(context, root));
+    VersionPage version = new VersionPage(member);
+    get(VersionPage.PATH, context -> respond(context, 200, JSON, version.body()));
+    get(DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
+    get("/health", this::health);
+    get("/metrics", this::metrics);
+    probe("/livez", false, Probes.LIVE);
+    probe("/readyz", true, Probes.READY);
+    router.route().handler(context -> respond(context, 404, TEXT, "404 page not found\n"));
+  }
+
+  @Override
+  public void handle(HttpServerRequest request) {
+    if (isWellFormed(request.path())) {
+      router.handle(new AnyHost((HttpServerRequestInternal) request));
+    } else {
+      request.response().setStatusCode(400).end(); // the router would log an error
+    }
+  }
+
+  private static boolean isWellFormed(@Nullable String path) {
+    try {
+      return path != null
+          && path.startsWith("/")
+          && QueryStringDecoder.decodeComponent(path) != null;
+    } catch (IllegalArgumentException badEscape) {
+      return false;
+    }
+  }
+
+  /**
+   * A request whose Host header does not matter. The router refuses a missing or malformed one, but
+   * load balancers often check {@code /health} without it.
+   */
+  private static final class AnyHost extends HttpServerRequestWrapper {
+    AnyHost(HttpServerRequestInternal request) {
+      super(request);
+    }
+
+    @Override
+    public boolean isValidAuthority() {
+      return true;
+    }
+  }
+
+  /** Returns the values of a parameter; none if the query is malformed. */
+  private static List<String> query(RoutingContext context, String name) {
+    try {
+      return context.queryParam(name);
+    } catch (RuntimeException malformed) {
+      return List.of();
+    }
+  }
+
+  private void get(String path, Handler<RoutingContext> handler) {
+    router
+        .route(path)
+        .handler(
+            context -> {
+              HttpServerRequest request = context.request();
+              if (!path.equals(request.path())) {
+                context.next();
+              } else if (request.method() != HttpMethod.GET) {
+                context.response().putHeader("Allow", "GET");
+                respond(context, 405, TEXT, "Method Not Allowed\n");
+              } else {
+                handler.handle(context);
+              }
+            });
+  }
+
+  /** Answers browsers, which ask for HTML, with HTML, and tools such as curl with plain text. */
+  private static void rootPage(RoutingContext context, RootPage page) {
+    String accept = context.request().getHeader("Accept");
+    boolean html = accept != null && accept.contains("text/html");
+    context.response().putHeader("Vary", "Accept");
+    respond(context, 200, html ? RootPage.HTML : TEXT, html ? page.html() : page.text());
+  }
+
+  /** Adds a health check such as {@code /readyz}, and each of its parts on a path of its own. */
+  private void probe(String path, boolean readiness, List<Check> checks) {
+    get(path, context -> probe(context, readiness, checks));
+    for (Check check : checks) {
+      get(path + "/" + check.label(), context -> probe(context, readiness, List.of(check)));
+    }
+  }
+
+  private void probe(RoutingContext context, boolean readiness, List<Check> all) {
+    List<String> excluded = query(context, "exclude");
+    List<Check> checks = all.stream().filter(c -> !excluded.contains(c.label())).toList();
+    List<Future<String>> running = checks.stream().map(probes::run).toList();
+    Future.all(running).onSuccess(done -> report(context, readiness, checks, running));
+  }
+
+  private void report(
+      RoutingContext context, boolean readiness, List<Check> checks, List<Future<String>> done) {
+    StringBuilder lines = new StringBuilder();
+    boolean failed = false;
+    for (int i = 0; i < checks.size(); i++) {
+      String fault = done.get(i).result();
+      String label = checks.get(i).label();
+      probes.record(readiness, checks.get(i), fault.isEmpty());
+      if (fault.isEmpty()) {
+        lines.append("[+]").append(label).append(" ok\n");
+      } else {
+        failed = true;
+        lines.append("[-]").append(label).append(" failed: ").append(fault).append('\n');
+      }
+    }
+    // This has no line while it passes, so that the list of a ready member is etcd's.
+    if (readiness && !probes.listening()) {
+      failed = true;
+      lines.append("[-]client_listeners failed: ").append(Probes.NOT_LISTENING).append('\n');
+    }
+    if (failed) {
+      respond(context, 503, TEXT, lines + "\n"); // Go adds an end of line to every error
+    } else {
+      boolean verbose = !query(context, "verbose").isEmpty();
+      respond(context, 200, TEXT, (verbose ? lines.toString() : "") + "ok\n");
+    }
+  }
+
+  private void health(RoutingContext context) {
+    Set<String> excluded = Set.copyOf(query(context, "exclude"));
+    boolean serializable = query(context, "serializable").contains("true");
+    probes
+        .health(excluded, serializable)
+        .onSuccess(
+            reason -> {
+              String body =
+                  new JsonObject()
+                      .put("health", String.valueOf(reason.isEmpty()))
+                      .put("reason", reason)
+                      .encode();
+              if (reason.isEmpty()) {
+                respond(context, 200, TEXT, body);
+              } else {
+                respond(context, 503, TEXT, body + "\n");
+              }
+            });
+  }
+
+  private void metrics(RoutingContext context) {
+    String accept = context.request().getHeader("Accept");
+    metrics
+        .render(accept == null ? "" : accept)
+        .onSuccess(page -> respond(context, 200, page.contentType(), page.body()))
+        .onFailure(cause -> respond(context, 503, TEXT, cause.getMessage() + "\n"));
+  }
+
+  private static void respond(RoutingContext context, int status, String type, String body) {
+    respond(context, status, type, Buffer.buffer(body));
+  }
+
+  private static void respond(RoutingContext context, int status, String type, Buffer body) {
+    HttpServerResponse response = context.response();
+    if (!response.closed()) {
+      response
+          .setStatusCode(status)
+          .putHeader("Content-Type", type)
+          .putHeader("X-Content-Type-Options", "nosniff")
+          .end(body);
+    }
+  }
+}

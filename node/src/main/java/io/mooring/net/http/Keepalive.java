@@ -1,0 +1,72 @@
+package io.mooring.net.http;
+
+import io.mooring.net.http.ClientConnections.Reason;
+import io.mooring.net.http2.ServerConnection;
+import io.netty.channel.ChannelHandlerContext;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Finds clients that have vanished without closing their HTTP/2 connection, because of a power cut
+ * or a broken network. TCP notices that only when the server sends something, and then after many
+ * minutes.
+ *
+ * <p>When nothing has come from a client for the flag {@code grpc-keepalive-interval}, the server
+ * sends a ping. If nothing comes within {@code grpc-keepalive-timeout} either, it closes the
+ * connection.
+ */
+final class Keepalive extends ConnectionTimer {
+
+  /** gRPC raises shorter intervals to this one. */
+  private static final long MIN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
+  private final ServerConnection http2;
+  private final ClientConnections connections;
+  private final long intervalNs;
+  private final long timeoutNs;
+  private long lastReadNs;
+
+  /** Whether a ping was sent, and nothing has come since. */
+  private boolean pinged;
+
+  Keepalive(ServerConnection http2, ClientConnections connections) {
+    this.http2 = http2;
+    this.connections = connections;
+    this.intervalNs = Math.max(MIN_INTERVAL_NS, connections.settings().pingIntervalNs());
+    this.timeoutNs = connections.settings().pingTimeoutNs();
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    lastReadNs = nowNs(context);
+    if (connections.settings().pingIntervalNs() > 0 && timeoutNs > 0) {
+      schedule(context, intervalNs);
+    }
+  }
+
+  @Override
+  void expired(ChannelHandlerContext context) {
+    if (pinged) {
+      connections.ended(Reason.VANISHED, context.channel());
+      ClientConnections.close(context.channel());
+      return;
+    }
+    long leftNs = intervalNs - (nowNs(context) - lastReadNs);
+    if (leftNs > 0) {
+      schedule(context, leftNs);
+      return;
+    }
+    pinged = true;
+    http2.ping();
+    schedule(context, timeoutNs);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    lastReadNs = nowNs(context);
+    if (pinged) {
+      pinged = false;
+      schedule(context, intervalNs);
+    }
+    context.fireChannelRead(message);
+  }
+}

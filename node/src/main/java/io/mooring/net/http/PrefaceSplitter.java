@@ -1,0 +1,73 @@
+package io.mooring.net.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+
+/**
+ * Passes on the first bytes of a connection apart from those that follow, so that the pipeline can
+ * change in between, and then removes itself.
+ *
+ * <ul>
+ *   <li>HTTP/2 begins with a fixed text and the client's settings. Vert.x answers these and reports
+ *       the connection, and {@link ClientVerticle} takes it over. The first request often comes in
+ *       the same packet, and must not reach Vert.x before that.
+ *   <li>Anything else is HTTP/1.1, and stays so: an offer to upgrade to HTTP/2 is ignored, as in
+ *       etcd. RFC 9113 has withdrawn that way.
+ * </ul>
+ */
+final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
+
+  private static final String TEXT = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+
+  /** The frame with the settings begins with its length. */
+  private static final int LENGTH_END = TEXT.length() + 3;
+
+  private int seenBytes;
+  private int settingsBytes;
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    ByteBuf bytes = (ByteBuf) message;
+    for (int i = 0; i < bytes.readableBytes(); i++) {
+      if (endsPreface(bytes.getUnsignedByte(bytes.readerIndex() + i))) {
+        context.fireChannelRead(bytes.readRetainedSlice(i + 1));
+        ChannelHandlerContext http1 = context.pipeline().context(HttpRequestDecoder.class);
+        if (http1 != null) {
+          context.pipeline().addAfter(http1.name(), null, new UpgradeFilter());
+        }
+        context.fireChannelRead(bytes);
+        context.pipeline().remove(this);
+        return;
+      }
+    }
+    context.fireChannelRead(bytes);
+  }
+
+  /** Whether this is the last byte of the settings, or the first that rules out HTTP/2. */
+  private boolean endsPreface(int next) {
+    int at = seenBytes++;
+    if (at < TEXT.length()) {
+      return next != TEXT.charAt(at);
+    }
+    if (at < LENGTH_END) {
+      settingsBytes = settingsBytes << Byte.SIZE | next;
+    }
+    return seenBytes == TEXT.length() + Http2CodecUtil.FRAME_HEADER_LENGTH + settingsBytes;
+  }
+
+  private static final class UpgradeFilter extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      if (message instanceof HttpRequest request
+          && request.headers().contains(HttpHeaderNames.UPGRADE, "h2c", true)) {
+        request.headers().remove(HttpHeaderNames.UPGRADE);
+      }
+      context.fireChannelRead(message);
+    }
+  }
+}

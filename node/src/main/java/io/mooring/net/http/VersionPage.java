@@ -1,0 +1,39 @@
+package io.mooring.net.http;
+
+import io.mooring.service.MemberInfo;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+
+/**
+ * etcd's {@code /version}, which is served on client URLs and peer URLs. The fields {@code mooring}
+ * and {@code engine} are additions; etcd's clients ignore unknown fields. Any loop.
+ */
+public final class VersionPage implements Handler<HttpServerRequest> {
+
+  /** The path of the page. */
+  public static final String PATH = "/version";
+
+  private final String body;
+
+  /** Creates the page of a member. */
+  public VersionPage(MemberInfo member) {
+    this.body =
+        new JsonObject()
+            .put("etcdserver", member.etcdVersion())
+            .put("etcdcluster", member.clusterVersion())
+            .put("storage", member.clusterVersion())
+            .put("mooring", member.ownVersion())
+            .put("engine", member.engine())
+            .encode();
+  }
+
+  String body() {
+    return body;
+  }
+
+  @Override
+  public void handle(HttpServerRequest request) {
+    request.response().putHeader("Content-Type", HttpRoutes.JSON).end(body);
+  }
+}

@@ -1,0 +1,69 @@
+package io.mooring.net.http2;
+
+import java.io.ByteArrayOutputStream;
+import java.util.Map;
+
+/**
+ * Encoded headers (RFC 7541). The encoding uses no table that changes, so a block is valid on every
+ * connection at any time, and the usual ones are constants. Immutable.
+ *
+ * <pre>
+ * | 0 | length | name | length | value | 0 | …
+ * </pre>
+ */
+public final class HeaderBlock {
+  /** {@code :status 200}, field 8 of the static table. */
+  private static final int STATUS_OK = 0x80 | 8;
+
+  /** A length from this one up continues in the following bytes, seven bits in each. */
+  private static final int LONG_LENGTH = 0x7f;
+
+  final byte[] bytes;
+
+  private HeaderBlock(ByteArrayOutputStream encoded) {
+    bytes = encoded.toByteArray();
+  }
+
+  /**
+   * Encodes headers.
+   *
+   * @param namesAndValues in turn, with one char for each byte; names in lower case
+   */
+  public static HeaderBlock of(String... namesAndValues) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      field(out, namesAndValues[i], namesAndValues[i + 1]);
+    }
+    return new HeaderBlock(out);
+  }
+
+  static HeaderBlock of(Iterable<Map.Entry<CharSequence, CharSequence>> fields) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    fields.forEach(field -> field(out, field.getKey(), field.getValue()));
+    return new HeaderBlock(out);
+  }
+
+  private static void field(ByteArrayOutputStream out, CharSequence name, CharSequence value) {
+    if (":status".contentEquals(name) && "200".contentEquals(value)) {
+      out.write(STATUS_OK);
+    } else {
+      out.write(0);
+      text(out, name);
+      text(out, value);
+    }
+  }
+
+  private static void text(ByteArrayOutputStream out, CharSequence text) {
+    int rest = text.length();
+    if (rest >= LONG_LENGTH) {
+      out.write(LONG_LENGTH);
+      for (rest -= LONG_LENGTH; rest >= 0x80; rest >>>= 7) {
+        out.write(rest | 0x80);
+      }
+    }
+    out.write(rest);
+    for (int i = 0; i < text.length(); i++) {
+      out.write(text.charAt(i));
+    }
+  }
+}

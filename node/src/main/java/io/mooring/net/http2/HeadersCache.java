@@ -1,0 +1,63 @@
+package io.mooring.net.http2;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Headers;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Decodes the headers of a connection's requests, and remembers those that repeat. Requests then
+ * share one object, which must not be changed.
+ *
+ * <p>A client that calls the same method again sends one byte for each header, its position in a
+ * table. Such a block means the same until another kind of block changes the table. Calls with a
+ * deadline have a new header each time, and are decoded in full.
+ */
+final class HeadersCache extends DefaultHttp2HeadersDecoder {
+  private static final int MAX_BLOCKS = 4;
+  private static final int MAX_BLOCK_BYTES = 16;
+
+  private record Known(byte[] block, Http2Headers headers) {}
+
+  private final List<Known> known = new ArrayList<>();
+  private final byte[] block = new byte[MAX_BLOCK_BYTES];
+
+  HeadersCache(int maxHeadersBytes) {
+    super(true, maxHeadersBytes);
+  }
+
+  @Override
+  public Http2Headers decodeHeaders(int streamId, ByteBuf encoded) throws Http2Exception {
+    int length = encoded.readableBytes();
+    if (length > MAX_BLOCK_BYTES || !copyPositions(encoded, length)) {
+      known.clear();
+      return super.decodeHeaders(streamId, encoded);
+    }
+    for (int i = 0; i < known.size(); i++) {
+      Known one = known.get(i);
+      if (Arrays.equals(one.block, 0, one.block.length, block, 0, length)) {
+        return one.headers;
+      }
+    }
+    Http2Headers headers = super.decodeHeaders(streamId, encoded);
+    if (known.size() == MAX_BLOCKS) {
+      known.remove(0);
+    }
+    known.add(new Known(Arrays.copyOf(block, length), headers));
+    return headers;
+  }
+
+  /** Copies a block; returns whether it has only positions, which have the highest bit set. */
+  private boolean copyPositions(ByteBuf encoded, int length) {
+    encoded.getBytes(encoded.readerIndex(), block, 0, length);
+    for (int i = 0; i < length; i++) {
+      if (block[i] >= 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

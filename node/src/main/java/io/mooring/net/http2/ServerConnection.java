@@ -1,0 +1,606 @@
+package io.mooring.net.http2;
+
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_WINDOW_SIZE;
+import static io.netty.handler.codec.http2.Http2Error.ENHANCE_YOUR_CALM;
+import static io.netty.handler.codec.http2.Http2Error.FLOW_CONTROL_ERROR;
+import static io.netty.handler.codec.http2.Http2Error.INTERNAL_ERROR;
+import static io.netty.handler.codec.http2.Http2Error.NO_ERROR;
+import static io.netty.handler.codec.http2.Http2Error.PROTOCOL_ERROR;
+import static io.netty.handler.codec.http2.Http2Error.REFUSED_STREAM;
+import static io.netty.handler.codec.http2.Http2Error.STREAM_CLOSED;
+import static io.netty.handler.codec.http2.Http2Exception.connectionError;
+
+import io.mooring.base.Limits;
+import io.mooring.net.http2.ConnectionGuard.Event;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
+import it.unimi.dsi.fastutil.objects.ObjectLinkedOpenHashSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The server's end of an HTTP/2 connection, from the moment at which both sides have sent their
+ * first settings. It opens a {@link ServerStream} for each request, and sends the frames of all
+ * streams together after the current task of the event loop.
+ *
+ * <p>Streams with more to send take turns, one frame each, so a small response passes a large one.
+ * Priorities are ignored, as RFC 9113 allows.
+ *
+ * <pre>
+ *   OPEN        until shutDown
+ *   ANNOUNCED   a first GOAWAY is sent; streams that were already on their way are still served
+ *   DRAINING    the client has seen it; a second GOAWAY names the last stream
+ *   LINGERING   all streams have ended; the server reads on until the client has read everything
+ *   CLOSED      also after an error, when the client has left, and 7 s after shutDown
+ * </pre>
+ */
+public final class ServerConnection extends ByteToMessageDecoder {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
+
+  /** Streams that are still open this long after {@link #shutDown} are cut off, as in etcd. */
+  public static final long SHUTDOWN_SECONDS = 7;
+
+  /** Longest time between the two GOAWAY frames of a shutdown, as in gRPC. */
+  private static final long ANNOUNCEMENT_SECONDS = 5;
+
+  /** Time in which a client may read why its connection ends. */
+  private static final long FAREWELL_SECONDS = 1;
+
+  /** Frames go to the socket when this much is collected. */
+  private static final int WRITE_BYTES = 96 << 10;
+
+  /** Waiting frames that one task sends. Then the event loop looks after other connections. */
+  private static final int FRAMES_PER_TASK = 128;
+
+  /** Acknowledgements and resets that may pile up for a client that sends and does not read. */
+  private static final int MAX_UNREAD_CONTROL_FRAMES = 10_000;
+
+  private static final HeaderBlock HEADERS_TOO_LARGE = HeaderBlock.of(":status", "431");
+
+  /**
+   * What the two sides have announced so far.
+   *
+   * @param maxStreams streams that the client may have open
+   * @param receiveWindowBytes the server's initial window of a stream, at most 65,535
+   * @param connectionWindowBytes the server's window of the connection
+   * @param sendWindowBytes the client's initial window of a stream
+   */
+  public record Settings(
+      int maxStreams, int receiveWindowBytes, int connectionWindowBytes, int sendWindowBytes) {}
+
+  private enum State {
+    OPEN,
+    ANNOUNCED,
+    DRAINING,
+    LINGERING,
+    CLOSED
+  }
+
+  private final Channel channel;
+  private final Settings settings;
+  private final ConnectionGuard guard;
+  private final BiConsumer<ServerStream, Http2Headers> requests;
+  private final DefaultHttp2FrameReader reader =
+      new DefaultHttp2FrameReader(new HeadersCache(Limits.HEADERS_BYTES));
+  private final Receiver receiver = new Receiver();
+  private final FrameWriter frames;
+  private final Runnable sendTask = this::send;
+  private final ReceiveWindow receiveWindow;
+  private final DeliveryCheck delivery;
+  private final Map<Integer, ServerStream> streams = new HashMap<>();
+
+  /** Streams with frames to send, in the order of their turns. */
+  private final ObjectLinkedOpenHashSet<ServerStream> ready = new ObjectLinkedOpenHashSet<>(2);
+
+  /** Streams whose turn found the window of the connection closed. They go first when it opens. */
+  private final ObjectLinkedOpenHashSet<ServerStream> stalled = new ObjectLinkedOpenHashSet<>(2);
+
+  @SuppressWarnings("NullAway.Init") // set by handlerAdded
+  private ChannelHandlerContext context;
+
+  private State state = State.OPEN;
+  private int lastStreamId;
+
+  /** The last stream that is served; a GOAWAY frame names it. */
+  private int lastAcceptedId;
+
+  private long sendWindow = DEFAULT_WINDOW_SIZE;
+  private int initialSendWindow;
+  private int unreadControlFrames;
+  private boolean sendScheduled;
+  private boolean respondedSincePing;
+
+  /**
+   * Creates the handler, which the caller adds to the channel's pipeline.
+   *
+   * @param requests takes each new stream with its headers, which have a method and a path
+   */
+  public ServerConnection(
+      Channel channel,
+      Settings settings,
+      ConnectionGuard guard,
+      BiConsumer<ServerStream, Http2Headers> requests) {
+    this.channel = channel;
+    this.settings = settings;
+    this.guard = guard;
+    this.receiveWindow = new ReceiveWindow(settings.connectionWindowBytes());
+    this.requests = requests;
+    this.delivery = new DeliveryCheck(channel.eventLoop());
+    this.frames = new FrameWriter(channel.alloc(), this::scheduleSend);
+    this.initialSendWindow = settings.sendWindowBytes();
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext added) {
+    context = added;
+  }
+
+  // Receiving
+
+  @Override
+  protected void decode(ChannelHandlerContext unused, ByteBuf in, List<Object> none) {
+    try {
+      if (state != State.CLOSED) {
+        readFrames(in);
+      }
+    } catch (Http2Exception e) {
+      LOG.debug("a client has broken the rules of HTTP/2", e);
+      fail(e.error().code(), String.valueOf(e.getMessage()));
+    } catch (RuntimeException e) {
+      failUnexpectedly(e);
+    }
+    if (state == State.CLOSED) {
+      in.skipBytes(in.readableBytes());
+    }
+  }
+
+  private void readFrames(ByteBuf in) throws Http2Exception {
+    try {
+      reader.readFrame(context, in, receiver);
+    } catch (Http2Exception.StreamException e) {
+      reader.close(); // forgets a block of headers that has failed; the reader stays usable
+      int id = e.streamId();
+      if (id > lastStreamId && id % 2 == 1) {
+        lastStreamId = id; // its headers were malformed, and its data may follow
+        if (e instanceof Http2Exception.HeaderListSizeException) {
+          controlFrame().headers(id, HEADERS_TOO_LARGE, true);
+        }
+      }
+      resetMalformed(id, e.error());
+    }
+    if (unreadControlFrames > MAX_UNREAD_CONTROL_FRAMES) {
+      throw connectionError(ENHANCE_YOUR_CALM, "the client does not read");
+    }
+  }
+
+  private void resetMalformed(int id, Http2Error error) throws Http2Exception {
+    guard.count(Event.MALFORMED_STREAM);
+    controlFrame().reset(id, error.code());
+    ServerStream stream = streams.get(id);
+    if (stream != null) {
+      stream.abort();
+    }
+  }
+
+  /**
+   * Lets the client send more bytes on all streams together, or fewer if the number is negative.
+   */
+  public void extendWindow(int bytes) {
+    int update = receiveWindow.give(bytes);
+    if (update > 0 && state != State.CLOSED) {
+      controlFrame().windowUpdate(0, update);
+    }
+  }
+
+  /** Handles the frames that Netty has parsed. */
+  private final class Receiver implements Http2FrameListener {
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext unused, int id, Http2Headers headers, int padding, boolean last)
+        throws Http2Exception {
+      if (id <= lastStreamId || id % 2 == 0) {
+        onTrailers(id, headers, last);
+        return;
+      }
+      lastStreamId = id;
+      if (headers.method() == null || headers.path() == null) {
+        resetMalformed(id, PROTOCOL_ERROR);
+      } else if ((state != State.OPEN && state != State.ANNOUNCED)
+          || streams.size() >= settings.maxStreams()
+          || !guard.admitStream(streams.size())) {
+        controlFrame().reset(id, REFUSED_STREAM.code());
+      } else {
+        open(id, headers, last);
+      }
+    }
+
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext unused,
+        int id,
+        Http2Headers headers,
+        int dependency,
+        short weight,
+        boolean exclusive,
+        int padding,
+        boolean last)
+        throws Http2Exception {
+      onHeadersRead(unused, id, headers, padding, last);
+    }
+
+    private void open(int id, Http2Headers headers, boolean last) {
+      lastAcceptedId = id;
+      ServerStream stream =
+          new ServerStream(ServerConnection.this, id, settings.receiveWindowBytes());
+      streams.put(id, stream);
+      if (last) {
+        stream.endRequest();
+      }
+      requests.accept(stream, headers);
+      if (last) {
+        stream.deliver(Unpooled.EMPTY_BUFFER);
+      }
+    }
+
+    /** Trailers end a request. No service reads their fields. */
+    private void onTrailers(int id, Http2Headers headers, boolean last) throws Http2Exception {
+      ServerStream stream = streams.get(id);
+      if (stream == null && headers.method() != null) {
+        throw connectionError(PROTOCOL_ERROR, "a request cannot begin on stream %d", id);
+      } else if (stream == null) {
+        guard.count(Event.CONTROL_FRAME);
+        onClosedStream(id);
+      } else if (stream.requestEnded()) {
+        resetMalformed(id, STREAM_CLOSED);
+      } else if (!last || headers.method() != null) {
+        resetMalformed(id, PROTOCOL_ERROR);
+      } else {
+        stream.endRequest();
+        stream.deliver(Unpooled.EMPTY_BUFFER);
+      }
+    }
+
+    @Override
+    public int onDataRead(
+        ChannelHandlerContext unused, int id, ByteBuf data, int padding, boolean last)
+        throws Http2Exception {
+      int bytes = data.readableBytes() + padding;
+      if (receiveWindow.take(bytes) < 0) {
+        throw connectionError(FLOW_CONTROL_ERROR, "data beyond the window of the connection");
+      }
+      if (!last && !data.isReadable()) {
+        guard.count(Event.CONTROL_FRAME);
+      }
+      ServerStream stream = streams.get(id);
+      if (stream == null) {
+        onClosedStream(id);
+        extendWindow(bytes);
+      } else if (stream.takeWindow(bytes) < settings.receiveWindowBytes() - DEFAULT_WINDOW_SIZE) {
+        // A client uses the default window until it has read the server's settings.
+        resetMalformed(id, FLOW_CONTROL_ERROR);
+      } else if (stream.requestEnded()) {
+        resetMalformed(id, STREAM_CLOSED);
+      } else {
+        if (last) {
+          stream.endRequest();
+        }
+        stream.consumed(padding); // also sends an update that this frame has made due
+        stream.deliver(data);
+      }
+      return bytes;
+    }
+
+    /** Ignores a frame that was under way when its stream closed. */
+    private void onClosedStream(int id) throws Http2Exception {
+      checkOpened(id);
+      guard.count(Event.FLOW_CONTROL_FRAME);
+    }
+
+    private void checkOpened(int id) throws Http2Exception {
+      if (id > lastStreamId || id % 2 == 0) {
+        throw connectionError(PROTOCOL_ERROR, "stream %d does not exist", id);
+      }
+    }
+
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext unused, int id, long errorCode)
+        throws Http2Exception {
+      checkOpened(id);
+      ServerStream stream = streams.get(id);
+      if (stream != null) {
+        if (!stream.answered()) {
+          guard.count(Event.UNANSWERED_CANCEL);
+        }
+        stream.abort();
+      }
+    }
+
+    @Override
+    public void onWindowUpdateRead(ChannelHandlerContext unused, int id, int bytes)
+        throws Http2Exception {
+      guard.count(Event.FLOW_CONTROL_FRAME);
+      respondedSincePing = true; // the client is still reading data that was sent earlier
+      if (id == 0) {
+        sendWindow += bytes;
+        if (sendWindow > Integer.MAX_VALUE) {
+          throw connectionError(FLOW_CONTROL_ERROR, "the window of the connection overflows");
+        }
+        scheduleSend();
+        return;
+      }
+      checkOpened(id);
+      ServerStream stream = streams.get(id);
+      if (stream != null && stream.extendSendWindow(bytes) > Integer.MAX_VALUE) {
+        resetMalformed(id, FLOW_CONTROL_ERROR);
+      }
+    }
+
+    @Override
+    public void onSettingsRead(ChannelHandlerContext unused, Http2Settings changed)
+        throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+      Integer windowBytes = changed.initialWindowSize();
+      if (windowBytes != null) {
+        initialSendWindow = windowBytes;
+        for (ServerStream stream : streams.values()) {
+          if (stream.extendSendWindow(0) > Integer.MAX_VALUE) {
+            throw connectionError(FLOW_CONTROL_ERROR, "the window of a stream overflows");
+          }
+        }
+      }
+      controlFrame().settingsAck();
+    }
+
+    @Override
+    public void onPingRead(ChannelHandlerContext unused, long data) throws Http2Exception {
+      // As in etcd, even the ping that ends the connection is acknowledged.
+      controlFrame().ping(data, true);
+      guard.ping(!streams.isEmpty(), respondedSincePing);
+      respondedSincePing = false;
+    }
+
+    @Override
+    public void onPushPromiseRead(
+        ChannelHandlerContext unused, int id, int promisedId, Http2Headers headers, int padding)
+        throws Http2Exception {
+      throw connectionError(PROTOCOL_ERROR, "a client cannot push");
+    }
+
+    @Override
+    public void onPingAckRead(ChannelHandlerContext unused, long data) throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+      delivery.acknowledged(data);
+    }
+
+    // The other frames have no effect.
+
+    @Override
+    public void onSettingsAckRead(ChannelHandlerContext unused) throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+    }
+
+    @Override
+    public void onPriorityRead(
+        ChannelHandlerContext unused, int id, int dependency, short weight, boolean exclusive)
+        throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+    }
+
+    @Override
+    public void onGoAwayRead(ChannelHandlerContext unused, int id, long errorCode, ByteBuf text)
+        throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+    }
+
+    @Override
+    public void onUnknownFrame(
+        ChannelHandlerContext unused, byte type, int id, Http2Flags flags, ByteBuf payload)
+        throws Http2Exception {
+      guard.count(Event.CONTROL_FRAME);
+    }
+  }
+
+  // Sending
+
+  /** Sends a ping, which a living client answers. */
+  public void ping() {
+    controlFrame().ping(0, false);
+  }
+
+  /** Returns whether the socket takes more. Writes what is collected if that is much. */
+  boolean writable() {
+    if (frames.size() >= WRITE_BYTES) {
+      writeFrames();
+    }
+    return channel.isWritable();
+  }
+
+  long sendWindow() {
+    return sendWindow;
+  }
+
+  int initialSendWindow() {
+    return initialSendWindow;
+  }
+
+  void headersFrame(int id, HeaderBlock block, boolean last) {
+    respondedSincePing = true;
+    frames.headers(id, block, last);
+  }
+
+  ByteBuf dataFrame(int id, int length, boolean last) {
+    respondedSincePing = true;
+    sendWindow -= length;
+    return frames.data(id, length, last);
+  }
+
+  /** Returns the writer for one frame that cannot wait for the socket. */
+  FrameWriter controlFrame() {
+    if (!channel.isWritable()) {
+      unreadControlFrames++;
+    }
+    return frames;
+  }
+
+  void requestTurn(ServerStream stream) {
+    if (!stalled.contains(stream)) {
+      ready.add(stream);
+      scheduleSend();
+    }
+  }
+
+  void awaitWindow(ServerStream stream) {
+    stalled.add(stream);
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext unused) {
+    if (channel.isWritable()) {
+      unreadControlFrames = 0;
+      scheduleSend();
+    }
+    context.fireChannelWritabilityChanged();
+  }
+
+  private void scheduleSend() {
+    if (!sendScheduled) {
+      sendScheduled = true;
+      context.executor().execute(sendTask);
+    }
+  }
+
+  private void send() {
+    try {
+      for (int i = 0; i < FRAMES_PER_TASK && !nextTurns().isEmpty() && writable(); i++) {
+        nextTurns().removeFirst().takeTurn();
+      }
+    } catch (RuntimeException e) {
+      failUnexpectedly(e);
+    }
+    // While the socket is full, frames share one buffer; separate writes would each hold one.
+    if (channel.isWritable() || state != State.OPEN) {
+      writeFrames();
+    }
+    sendScheduled = channel.isWritable() && (frames.size() > 0 || !nextTurns().isEmpty());
+    if (sendScheduled) {
+      // Unlike a plain task, a scheduled one lets the event loop read from its sockets first.
+      context.executor().schedule(sendTask, 0, TimeUnit.NANOSECONDS);
+    } else if (state == State.DRAINING && streams.isEmpty()) {
+      state = State.LINGERING;
+      delivery.begin(frames, Long.MAX_VALUE, this::closeWhenWritten);
+    }
+  }
+
+  private ObjectLinkedOpenHashSet<ServerStream> nextTurns() {
+    return sendWindow > 0 && !stalled.isEmpty() ? stalled : ready;
+  }
+
+  private void writeFrames() {
+    ByteBuf collected = frames.take();
+    if (collected != null && state != State.CLOSED) {
+      delivery.written(collected.readableBytes());
+      context.writeAndFlush(collected, context.voidPromise());
+    } else {
+      ReferenceCountUtil.release(collected);
+    }
+  }
+
+  // Closing
+
+  void remove(ServerStream stream, int unconsumedBytes) {
+    streams.remove(stream.id());
+    if (stream.waits()) {
+      ready.remove(stream);
+      stalled.remove(stream);
+    }
+    guard.streamClosed(streams.size());
+    extendWindow(unconsumedBytes);
+    if (state == State.DRAINING) {
+      scheduleSend();
+    }
+  }
+
+  /** Sends the client away, and closes the connection when it has read all responses. */
+  void shutDown() {
+    if (state == State.OPEN) {
+      state = State.ANNOUNCED;
+      frames.goAway(Integer.MAX_VALUE, NO_ERROR.code(), "");
+      delivery.begin(frames, TimeUnit.SECONDS.toNanos(ANNOUNCEMENT_SECONDS), this::drain);
+      scheduleSend();
+      closeAfter(SHUTDOWN_SECONDS);
+    }
+  }
+
+  private void drain() {
+    state = State.DRAINING;
+    frames.goAway(lastAcceptedId, NO_ERROR.code(), "");
+    scheduleSend();
+  }
+
+  /** Ends all streams and the connection with one of HTTP/2's error codes. */
+  void fail(long errorCode, String reason) {
+    if (state != State.CLOSED) {
+      frames.goAway(lastAcceptedId, errorCode, reason);
+      writeFrames();
+      closeWhenWritten();
+      closeAfter(FAREWELL_SECONDS);
+      abortStreams();
+    }
+  }
+
+  private void failUnexpectedly(RuntimeException defect) {
+    LOG.error("the connection of {} failed unexpectedly", channel.remoteAddress(), defect);
+    fail(INTERNAL_ERROR.code(), "internal error");
+  }
+
+  private void closeWhenWritten() {
+    state = State.CLOSED;
+    delivery.cancel();
+    context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> context.close());
+  }
+
+  private void closeAfter(long seconds) {
+    Future<?> timer = schedule(() -> context.close(), seconds);
+    channel.closeFuture().addListener(closed -> timer.cancel(false));
+  }
+
+  Future<?> schedule(Runnable task, long delaySeconds) {
+    return context.executor().schedule(task, delaySeconds, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext unused, Throwable cause) {
+    LOG.debug("a client connection broke", cause);
+    context.close();
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext unused) throws Exception {
+    state = State.CLOSED;
+    delivery.cancel();
+    abortStreams();
+    reader.close();
+    super.channelInactive(context);
+  }
+
+  private void abortStreams() {
+    List.copyOf(streams.values()).forEach(ServerStream::abort);
+  }
+}

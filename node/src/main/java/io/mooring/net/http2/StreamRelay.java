@@ -1,0 +1,248 @@
+package io.mooring.net.http2;
+
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_WINDOW_SIZE;
+import static io.netty.handler.codec.http2.Http2CodecUtil.MAX_HEADER_LIST_SIZE;
+import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE;
+import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameAdapter;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.ReferenceCountUtil;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes streams of a {@link ServerConnection} to a backend: the HTTP/2 handler of Vert.x, which
+ * follows in the pipeline and takes the relay for its client. So one connection carries gRPC calls
+ * and ordinary requests side by side, as proxies expect.
+ *
+ * <p>A stream has the same id on both sides. Window updates travel from end to end, so the relay
+ * holds at most one window of a stream. It never acknowledges the settings of the backend, which
+ * therefore keeps the default window of streams.
+ *
+ * <p>Frames cross in a task of their own, because neither side expects a frame while it writes one.
+ */
+public final class StreamRelay extends ChannelOutboundHandlerAdapter {
+  /** Headers that one exchange passes on. A client can send 16 KiB of them in a few bytes. */
+  private static final int MAX_HEADER_BYTES = 4 << 20;
+
+  /** Small, because the backend counts what the relay holds as sent, so no budget covers it. */
+  private static final int RESPONSE_WINDOW_BYTES = 4 << 10;
+
+  private final Map<Integer, ServerStream> streams = new HashMap<>();
+  private final List<ChannelPromise> writes = new ArrayList<>();
+
+  @SuppressWarnings("NullAway.Init") // set by handlerAdded, like the next two
+  private ChannelHandlerContext context;
+
+  @SuppressWarnings("NullAway.Init")
+  private ServerConnection connection;
+
+  @SuppressWarnings("NullAway.Init")
+  private FrameWriter toBackend;
+
+  private @Nullable ByteBuf fromBackend;
+  private boolean scheduled;
+  private int headerBytes;
+
+  /** Whether the backend has sent GOAWAY, after which it would ignore a new stream. */
+  private boolean backendStopped;
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext added) {
+    context = added;
+    connection = added.pipeline().get(ServerConnection.class);
+    toBackend = new FrameWriter(added.alloc(), this::scheduleExchange);
+    // The backend has read the first settings of the real client. These replace them.
+    toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
+    toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
+  }
+
+  /** Lets the backend serve a new stream. */
+  public void relay(ServerStream stream, Http2Headers headers) {
+    if (backendStopped || headerBytes > MAX_HEADER_BYTES) {
+      stream.reset(Http2Error.REFUSED_STREAM.code());
+      return;
+    }
+    HeaderBlock block = HeaderBlock.of(headers);
+    headerBytes += block.bytes.length;
+    int id = stream.id();
+    boolean hasBody = !stream.requestEnded();
+    streams.put(id, stream);
+    toBackend.headers(id, block, !hasBody);
+    stream.widenWindow(DEFAULT_WINDOW_SIZE);
+    stream.listen(
+        new ServerStream.Listener() {
+          @Override
+          public void onData(ByteBuf data, boolean last) {
+            if (hasBody) {
+              stream.handOver(data.readableBytes());
+              toBackend.data(id, data.readableBytes(), last).writeBytes(data);
+            }
+          }
+
+          @Override
+          public void onReset() {
+            toBackend.reset(id, Http2Error.CANCEL.code());
+          }
+
+          @Override
+          public void onClose() {
+            streams.remove(id);
+          }
+        });
+  }
+
+  @Override
+  public void write(ChannelHandlerContext unused, Object message, ChannelPromise promise) {
+    ByteBuf bytes = (ByteBuf) message;
+    if (fromBackend == null) {
+      fromBackend = context.alloc().heapBuffer();
+    }
+    fromBackend.writeBytes(bytes);
+    bytes.release();
+    writes.add(promise);
+    scheduleExchange();
+  }
+
+  /** The backend closes when its own streams have ended, but there may be others. */
+  @Override
+  public void close(ChannelHandlerContext unused, ChannelPromise promise) {
+    connection.shutDown();
+    context.channel().closeFuture().addListener(closed -> promise.trySuccess());
+  }
+
+  private void scheduleExchange() {
+    if (!scheduled) {
+      scheduled = true;
+      context.executor().schedule(this::exchange, 0, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void exchange() {
+    scheduled = false;
+    headerBytes = 0;
+    readResponses();
+    ByteBuf frames = toBackend.take();
+    if (frames != null && context.channel().isActive()) {
+      context.fireChannelRead(frames).fireChannelReadComplete();
+    } else {
+      ReferenceCountUtil.release(frames);
+    }
+  }
+
+  /** The backend writes whole frames and has no table of headers, so no reader needs to be kept. */
+  private void readResponses() {
+    ByteBuf frames = fromBackend;
+    if (frames == null) {
+      return;
+    }
+    fromBackend = null;
+    List<ChannelPromise> written = List.copyOf(writes);
+    writes.clear();
+    try (DefaultHttp2FrameReader reader =
+        new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(false, MAX_HEADER_LIST_SIZE))) {
+      reader.readFrame(context, frames, new Responses());
+    } catch (Http2Exception e) {
+      connection.fail(Http2Error.INTERNAL_ERROR.code(), String.valueOf(e.getMessage()));
+    } finally {
+      frames.release();
+    }
+    written.forEach(ChannelPromise::trySuccess);
+  }
+
+  /** Handles the frames of the backend. */
+  private final class Responses extends Http2FrameAdapter {
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext unused, int id, Http2Headers headers, int padding, boolean last) {
+      ServerStream stream = streams.get(id);
+      if (stream != null) {
+        stream.writeHeaders(HeaderBlock.of(headers), last);
+      }
+    }
+
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext unused,
+        int id,
+        Http2Headers headers,
+        int dependency,
+        short weight,
+        boolean exclusive,
+        int padding,
+        boolean last) {
+      onHeadersRead(unused, id, headers, padding, last);
+    }
+
+    @Override
+    public int onDataRead(
+        ChannelHandlerContext unused, int id, ByteBuf data, int padding, boolean last) {
+      int bytes = data.readableBytes() + padding;
+      if (bytes > 0) {
+        toBackend.windowUpdate(0, bytes);
+      }
+      ServerStream stream = streams.get(id);
+      if (stream != null) {
+        stream.writeData(
+            List.of(ByteBuffer.wrap(ByteBufUtil.getBytes(data))),
+            last,
+            written -> {
+              if (written && bytes > 0 && !last) {
+                toBackend.windowUpdate(id, bytes);
+              }
+            });
+      }
+      return bytes;
+    }
+
+    @Override
+    public void onWindowUpdateRead(ChannelHandlerContext unused, int id, int bytes) {
+      ServerStream stream = streams.get(id);
+      if (stream != null) {
+        stream.giveWindow(bytes);
+      } else if (id == 0) {
+        connection.extendWindow(bytes);
+      }
+    }
+
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext unused, int id, long errorCode) {
+      ServerStream stream = streams.get(id);
+      if (stream != null) {
+        stream.reset(errorCode);
+      }
+    }
+
+    @Override
+    public void onGoAwayRead(
+        ChannelHandlerContext unused, int lastId, long errorCode, ByteBuf reason) {
+      if (errorCode != Http2Error.NO_ERROR.code()) {
+        connection.fail(errorCode, reason.toString(StandardCharsets.UTF_8));
+        return;
+      }
+      backendStopped = true;
+      connection.shutDown();
+      for (int id : List.copyOf(streams.keySet())) {
+        if (id > lastId) {
+          onRstStreamRead(unused, id, Http2Error.REFUSED_STREAM.code());
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,212 @@
+package io.mooring.net.tls;
+
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.X500NameBuilder;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes certificates. All keys are ECDSA keys on the curve P-256, with which handshakes are fast.
+ *
+ * @param key the key that signs, with the certificate that others must trust
+ */
+public record CertificateAuthority(CertifiedKey key) {
+
+  /** Clocks of other machines may be behind this one. */
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
+
+  private static final int SERIAL_NUMBER_BITS = 127;
+
+  /** What a certificate can be used for. */
+  public enum Use {
+    /** Proves a server to its clients. */
+    SERVER(false, KeyPurposeId.id_kp_serverAuth),
+    /** Proves a client. */
+    CLIENT(false, KeyPurposeId.id_kp_clientAuth),
+    /** Proves a member to the others, to which it is both. */
+    PEER(false, KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth),
+    /** Signs other certificates. */
+    AUTHORITY(true),
+    /** Proves a server to clients that trust exactly this certificate. */
+    SELF_SIGNED(true, KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth);
+
+    private final boolean signs;
+    private final KeyPurposeId[] purposes;
+
+    Use(boolean signs, KeyPurposeId... purposes) {
+      this.signs = signs;
+      this.purposes = purposes;
+    }
+  }
+
+  /**
+   * Creates a new authority.
+   *
+   * @param now begin of its validity
+   */
+  public static CertificateAuthority create(String name, Instant now, Duration validity) {
+    return new CertificateAuthority(make(null, name, List.of(), Use.AUTHORITY, now, validity));
+  }
+
+  /** Makes a certificate that is signed by its own key. */
+  static CertifiedKey selfSigned(String name, List<String> hosts, Instant now, Duration validity) {
+    return make(null, name, hosts, Use.SELF_SIGNED, now, validity);
+  }
+
+  /**
+   * Makes a key with a certificate that this authority signs.
+   *
+   * @param name common name; of a client, its user
+   * @param hosts names and IP addresses of a server
+   * @param now begin of its validity
+   */
+  public CertifiedKey issue(
+      String name, List<String> hosts, Use use, Instant now, Duration validity) {
+    return make(key, name, hosts, use, now, validity);
+  }
+
+  /** Returns whether this CA has signed a certificate. */
+  public boolean hasSigned(X509Certificate certificate) {
+    try {
+      certificate.verify(key.certificate().getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Signs a certificate again, with the same key, names and uses.
+   *
+   * @param certificate one that this CA has signed, or its own
+   * @param now begin of the new validity
+   */
+  public X509Certificate renew(X509Certificate certificate, Instant now, Duration validity) {
+    try {
+      X509CertificateHolder old = new JcaX509CertificateHolder(certificate);
+      X509v3CertificateBuilder renewed =
+          begin(old.getIssuer(), old.getSubject(), certificate.getPublicKey(), now, validity);
+      if (old.hasExtensions()) {
+        for (ASN1ObjectIdentifier id : old.getExtensions().getExtensionOIDs()) {
+          renewed.addExtension(old.getExtension(id));
+        }
+      }
+      return sign(renewed, key.key());
+    } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
+      throw new IllegalStateException("renewing " + certificate.getSubjectX500Principal(), e);
+    }
+  }
+
+  private static X509v3CertificateBuilder begin(
+      X500Name issuer, X500Name subject, PublicKey key, Instant now, Duration validity) {
+    return new JcaX509v3CertificateBuilder(
+        issuer,
+        new BigInteger(SERIAL_NUMBER_BITS, new SecureRandom()).add(BigInteger.ONE),
+        Date.from(now.minus(CLOCK_TOLERANCE)),
+        Date.from(now.plus(validity)),
+        subject,
+        key);
+  }
+
+  private static X509Certificate sign(X509v3CertificateBuilder certificate, PrivateKey key)
+      throws GeneralSecurityException, OperatorCreationException {
+    return new JcaX509CertificateConverter()
+        .getCertificate(
+            certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+  }
+
+  private static CertifiedKey make(
+      @Nullable CertifiedKey issuer,
+      String name,
+      List<String> hosts,
+      Use use,
+      Instant now,
+      Duration validity) {
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+      generator.initialize(new ECGenParameterSpec("secp256r1"), new SecureRandom());
+      KeyPair pair = generator.generateKeyPair();
+      X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, name).build();
+      X500Name issuerName = issuer == null ? subject : subjectOf(issuer.certificate());
+      X509v3CertificateBuilder certificate =
+          begin(issuerName, subject, pair.getPublic(), now, validity);
+      addExtensions(certificate, pair, issuer, hosts, use);
+      X509Certificate signed = sign(certificate, issuer == null ? pair.getPrivate() : issuer.key());
+      return new CertifiedKey(pair.getPrivate(), List.of(signed));
+    } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
+      throw new IllegalStateException("making a certificate for " + name, e);
+    }
+  }
+
+  private static void addExtensions(
+      X509v3CertificateBuilder certificate,
+      KeyPair pair,
+      @Nullable CertifiedKey issuer,
+      List<String> hosts,
+      Use use)
+      throws GeneralSecurityException, IOException {
+    JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
+    certificate
+        .addExtension(Extension.basicConstraints, true, new BasicConstraints(use.signs))
+        .addExtension(
+            Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(pair.getPublic()))
+        .addExtension(
+            Extension.authorityKeyIdentifier,
+            false,
+            ids.createAuthorityKeyIdentifier(
+                issuer == null ? pair.getPublic() : issuer.certificate().getPublicKey()));
+    int usage = use.signs ? KeyUsage.keyCertSign | KeyUsage.cRLSign : 0;
+    if (use.purposes.length > 0) {
+      usage |= KeyUsage.digitalSignature;
+      certificate.addExtension(
+          Extension.extendedKeyUsage, false, new ExtendedKeyUsage(use.purposes));
+    }
+    certificate.addExtension(Extension.keyUsage, true, new KeyUsage(usage));
+    if (!hosts.isEmpty()) {
+      GeneralName[] names =
+          hosts.stream().map(CertificateAuthority::host).toArray(GeneralName[]::new);
+      certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
+    }
+  }
+
+  private static GeneralName host(String host) {
+    boolean address = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+    return new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host);
+  }
+
+  /** Returns the name byte for byte, since the issuer of a certificate must be equal to it. */
+  private static X500Name subjectOf(X509Certificate certificate) {
+    return X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
+  }
+}

@@ -1,0 +1,171 @@
+package io.mooring.net.tls;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.net.tls.TlsConfig.KeyFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A private key, and the certificate that proves it.
+ *
+ * @param chain the certificate itself first, then those of the authorities between it and a trusted
+ *     one
+ */
+public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
+
+  /** The algorithm that signs with each kind of key. */
+  private static final Map<String, String> SIGNATURES =
+      Map.of(
+          "RSA", "SHA256withRSA",
+          "EC", "SHA256withECDSA",
+          "EdDSA", "EdDSA",
+          "Ed25519", "Ed25519");
+
+  /**
+   * Parses a certificate and its key.
+   *
+   * @param contents the contents of the files
+   * @throws TlsException if they are malformed or do not belong together
+   */
+  static CertifiedKey parse(KeyFiles files, Map<PemFile, String> contents) {
+    PemFile certificateFile = files.certificate();
+    CertifiedKey pair =
+        new CertifiedKey(files.key().privateKey(contents), certificateFile.certificates(contents));
+    if (!pair.fits()) {
+      throw files.key().refuse("is not the key of " + certificateFile.path());
+    }
+    return pair;
+  }
+
+  /** Returns why a certificate is not valid at a time; null if it is. */
+  static @Nullable String invalidity(X509Certificate certificate, Instant now) {
+    Instant begin = certificate.getNotBefore().toInstant();
+    Instant end = certificate.getNotAfter().toInstant();
+    if (now.isAfter(end)) {
+      return "has expired at " + end;
+    }
+    return now.isBefore(begin) ? "is not valid before " + begin : null;
+  }
+
+  /**
+   * Refuses a certificate that is not valid at a time.
+   *
+   * @param file named in the exception
+   */
+  void checkValid(PemFile file, Instant now) {
+    String invalid = invalidity(certificate(), now);
+    if (invalid != null) {
+      throw file.refuse(invalid);
+    }
+  }
+
+  /**
+   * Reads a certificate and its key from files. Blocks.
+   *
+   * @throws TlsException if they are not there, or cannot be used now
+   */
+  public static CertifiedKey read(Path certificateFile, Path keyFile, Instant now) {
+    PemFile certificate = new PemFile("certificate", certificateFile);
+    PemFile key = new PemFile("key", keyFile);
+    CertifiedKey pair =
+        parse(
+            new KeyFiles(certificate, key),
+            Map.of(certificate, certificate.read(), key, key.read()));
+    pair.checkValid(certificate, now);
+    return pair;
+  }
+
+  /**
+   * Reads the first certificate of a file, whether it is valid or not. Blocks.
+   *
+   * @throws TlsException if there is none
+   */
+  public static X509Certificate readCertificate(Path path) {
+    PemFile file = new PemFile("certificate", path);
+    return file.certificates(Map.of(file, file.read())).get(0);
+  }
+
+  /** The certificate of the key. */
+  public X509Certificate certificate() {
+    return chain.get(0);
+  }
+
+  /** Returns whether the certificate is for this key: it must verify what the key signs. */
+  private boolean fits() {
+    String algorithm = SIGNATURES.get(key.getAlgorithm());
+    if (algorithm == null) {
+      return false;
+    }
+    try {
+      byte[] text = "mooring".getBytes(StandardCharsets.US_ASCII);
+      Signature signing = Signature.getInstance(algorithm);
+      signing.initSign(key);
+      signing.update(text);
+      Signature verifying = Signature.getInstance(algorithm);
+      verifying.initVerify(certificate().getPublicKey());
+      verifying.update(text);
+      return verifying.verify(signing.sign());
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Writes certificate and key as new files that only their owner can read.
+   *
+   * @throws IOException also if one of the files exists
+   */
+  public void write(Path certificateFile, Path keyFile) throws IOException {
+    StringBuilder certificates = new StringBuilder();
+    for (X509Certificate each : chain) {
+      certificates.append(pem(each));
+    }
+    write(keyFile, pem("PRIVATE KEY", key.getEncoded()));
+    write(certificateFile, certificates.toString());
+  }
+
+  /** Returns a certificate as the text of a PEM file. */
+  public static String pem(X509Certificate certificate) {
+    try {
+      return pem("CERTIFICATE", certificate.getEncoded());
+    } catch (CertificateEncodingException e) {
+      throw new IllegalStateException("a certificate that was parsed or signed here", e);
+    }
+  }
+
+  /** Writes a new file that only its owner can read. */
+  public static void write(Path file, String text) throws IOException {
+    try (SeekableByteChannel out =
+        Files.newByteChannel(
+            file,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            OwnerOnly.FILE)) {
+      ByteBuffer bytes = StandardCharsets.US_ASCII.encode(text);
+      while (bytes.hasRemaining()) {
+        out.write(bytes);
+      }
+    }
+  }
+
+  /** Returns a block of a PEM file, such as {@code BEGIN PUBLIC KEY}. */
+  public static String pem(String type, byte[] der) {
+    String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+    return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
+  }
+}

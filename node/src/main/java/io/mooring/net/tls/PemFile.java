@@ -1,0 +1,192 @@
+package io.mooring.net.tls;
+
+import io.mooring.base.Check;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+
+/**
+ * A PEM file that a setting names. As in etcd, a file may also have blocks of other kinds, such as
+ * the key behind its certificate, and text between them.
+ *
+ * @param flag the setting, which each error message begins with
+ */
+public record PemFile(String flag, Path path) {
+
+  /** Far above any certificate; large lists of revoked certificates fit, too. */
+  private static final int MAX_BYTES = 16 << 20;
+
+  /** Types of blocks that other tools give to a plain certificate. */
+  private static final Set<String> OTHER_CERTIFICATES =
+      Set.of("X509 CERTIFICATE", "TRUSTED CERTIFICATE");
+
+  /** Parses a part of a file. */
+  private interface Parser<T> {
+    T parse() throws IOException, GeneralSecurityException;
+  }
+
+  /**
+   * Reads the file, one char for each byte. Blocks.
+   *
+   * @throws TlsException if that is not possible
+   */
+  String read() {
+    try (InputStream in = Files.newInputStream(path)) {
+      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+      if (bytes.length > MAX_BYTES) {
+        throw refuse("must not be larger than " + MAX_BYTES + " bytes");
+      }
+      return new String(bytes, StandardCharsets.ISO_8859_1);
+    } catch (NoSuchFileException e) {
+      throw refuse("no such file");
+    } catch (AccessDeniedException e) {
+      throw refuse("no permission to read it");
+    } catch (IOException e) {
+      throw refuse("cannot be read: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Returns the certificates in the file, at least one.
+   *
+   * @param contents the content of this file, and of others
+   * @throws TlsException if there is none, or one is malformed
+   */
+  List<X509Certificate> certificates(Map<PemFile, String> contents) {
+    return certificates(contents, Set.of());
+  }
+
+  /** Returns the certificates in a file of trusted CAs, where etcd takes blocks of any type. */
+  List<X509Certificate> authorities(Map<PemFile, String> contents) {
+    return certificates(contents, OTHER_CERTIFICATES);
+  }
+
+  private List<X509Certificate> certificates(Map<PemFile, String> contents, Set<String> moreTypes) {
+    List<X509Certificate> certificates = new ArrayList<>();
+    for (PemBlock block : PemBlock.parse(content(contents))) {
+      boolean plain = block.type().equals("CERTIFICATE");
+      if (plain || moreTypes.contains(block.type())) {
+        ByteArrayInputStream der = new ByteArrayInputStream(parse("certificate", block::der));
+        Certificate parsed = parse("certificate", () -> factory().generateCertificate(der));
+        // What OpenSSL appends to a certificate may say that it is not to be trusted.
+        if (plain || der.available() == 0) {
+          certificates.add((X509Certificate) parsed);
+        }
+      }
+    }
+    if (certificates.isEmpty()) {
+      throw refuse("has no certificate (a block BEGIN CERTIFICATE)");
+    }
+    return certificates;
+  }
+
+  /**
+   * Returns the first private key in the file, in any of the forms PKCS #8, PKCS #1 and SEC 1.
+   *
+   * @throws TlsException if there is none, or it is encrypted or malformed
+   */
+  PrivateKey privateKey(Map<PemFile, String> contents) {
+    for (PemBlock block : PemBlock.parse(content(contents))) {
+      if (block.type().endsWith("PRIVATE KEY")) {
+        if (block.isEncrypted()) {
+          throw refuse("its private key is encrypted; decrypt it with openssl pkey");
+        }
+        return parse("private key", () -> new JcaPEMKeyConverter().getPrivateKey(pkcs8(block)));
+      }
+    }
+    throw refuse("has no private key (a block BEGIN PRIVATE KEY)");
+  }
+
+  /** As in Go, the content tells the form: programs often write the wrong type above it. */
+  private static PrivateKeyInfo pkcs8(PemBlock block) throws IOException {
+    ASN1Sequence key = ASN1Sequence.getInstance(block.der());
+    ASN1Encodable afterVersion = key.getObjectAt(1);
+    if (afterVersion instanceof ASN1Integer) {
+      return new PrivateKeyInfo(
+          new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+          RSAPrivateKey.getInstance(key));
+    }
+    if (afterVersion instanceof ASN1OctetString) {
+      ECPrivateKey sec1 = ECPrivateKey.getInstance(key);
+      return new PrivateKeyInfo(
+          new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, sec1.getParametersObject()),
+          sec1);
+    }
+    return PrivateKeyInfo.getInstance(key);
+  }
+
+  /**
+   * Returns the lists of revoked certificates in the file, which may be PEM or DER.
+   *
+   * @throws TlsException if there is none, or one is malformed
+   */
+  List<X509CRL> revocations(Map<PemFile, String> contents) {
+    List<X509CRL> lists =
+        parse(
+            "list of revoked certificates",
+            () ->
+                factory()
+                    .generateCRLs(
+                        new ByteArrayInputStream(
+                            content(contents).getBytes(StandardCharsets.ISO_8859_1)))
+                    .stream()
+                    .map(X509CRL.class::cast)
+                    .toList());
+    if (lists.isEmpty()) {
+      throw refuse("has no list of revoked certificates (a block BEGIN X509 CRL)");
+    }
+    return lists;
+  }
+
+  private static CertificateFactory factory() throws GeneralSecurityException {
+    TolerantCertificateFactory.install();
+    return CertificateFactory.getInstance(TolerantCertificateFactory.X509);
+  }
+
+  TlsException refuse(String rule) {
+    return new TlsException(flag, path.toString(), rule);
+  }
+
+  private <T> T parse(String what, Parser<T> parser) {
+    try {
+      return parser.parse();
+    } catch (TlsException e) {
+      throw e;
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
+      // Parsers quote what they have found, which may be anything.
+      String reason = String.valueOf(e.getMessage()).replaceAll("\\p{Cc}+", " ");
+      throw refuse("has a malformed " + what + ": " + reason);
+    }
+  }
+
+  private String content(Map<PemFile, String> contents) {
+    return Check.present(contents.get(this), "a file that was not read");
+  }
+}

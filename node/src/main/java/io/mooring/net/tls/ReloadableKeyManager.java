@@ -1,0 +1,111 @@
+package io.mooring.net.tls;
+
+import java.net.Socket;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Presents the newest certificate in each handshake. Any thread.
+ *
+ * <p>Java first chooses an alias and then asks for its key and its certificates. If the certificate
+ * changes in between, both must still be the old ones, so each certificate has its own alias, and
+ * the previous one is kept.
+ */
+final class ReloadableKeyManager extends X509ExtendedKeyManager {
+
+  private volatile Entry newest;
+
+  /** A certificate with its alias. Entries that are older than the previous one are dropped. */
+  private record Entry(String alias, CertifiedKey key, @Nullable Entry previous) {}
+
+  ReloadableKeyManager(CertifiedKey key) {
+    newest = new Entry("0", key, null);
+  }
+
+  /** Replaces the certificate. One thread. */
+  void set(CertifiedKey key) {
+    Entry previous = newest;
+    if (!key.equals(previous.key)) {
+      String alias = Integer.toString(Integer.parseInt(previous.alias) + 1);
+      newest = new Entry(alias, key, new Entry(previous.alias, previous.key, null));
+    }
+  }
+
+  /** The certificate of new handshakes, with its key. */
+  CertifiedKey current() {
+    return newest.key;
+  }
+
+  private @Nullable CertifiedKey find(String alias) {
+    for (Entry entry = newest; entry != null; entry = entry.previous) {
+      if (entry.alias.equals(alias)) {
+        return entry.key;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable String choose(String... keyTypes) {
+    Entry entry = newest;
+    return Arrays.asList(keyTypes).contains(entry.key.key().getAlgorithm()) ? entry.alias : null;
+  }
+
+  @Override
+  public @Nullable String chooseEngineServerAlias(
+      String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
+    return choose(keyType);
+  }
+
+  /** Also chooses a certificate that the server does not accept: the error then says so. */
+  @Override
+  public @Nullable String chooseEngineClientAlias(
+      String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {
+    return choose(keyTypes);
+  }
+
+  @Override
+  public X509Certificate @Nullable [] getCertificateChain(String alias) {
+    CertifiedKey key = find(alias);
+    return key == null ? null : key.chain().toArray(new X509Certificate[0]);
+  }
+
+  @Override
+  public @Nullable PrivateKey getPrivateKey(String alias) {
+    CertifiedKey key = find(alias);
+    return key == null ? null : key.key();
+  }
+
+  // For sockets, which nothing here uses.
+
+  @Override
+  public @Nullable String chooseServerAlias(
+      String keyType, Principal @Nullable [] issuers, Socket socket) {
+    return choose(keyType);
+  }
+
+  @Override
+  public @Nullable String chooseClientAlias(
+      String[] keyTypes, Principal @Nullable [] issuers, Socket socket) {
+    return choose(keyTypes);
+  }
+
+  @Override
+  public String @Nullable [] getServerAliases(String keyType, Principal @Nullable [] issuers) {
+    return aliases(keyType);
+  }
+
+  @Override
+  public String @Nullable [] getClientAliases(String keyType, Principal @Nullable [] issuers) {
+    return aliases(keyType);
+  }
+
+  private String @Nullable [] aliases(String keyType) {
+    String alias = choose(keyType);
+    return alias == null ? null : new String[] {alias};
+  }
+}

@@ -1,0 +1,179 @@
+package io.mooring.net.tls;
+
+import io.mooring.net.tls.ChainVerifier.Role;
+import io.mooring.net.tls.TlsConfig.Trust;
+import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
+import java.net.Socket;
+import java.security.cert.CertificateException;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether the certificate of another party is accepted: a trusted CA must have signed it
+ * (see {@link ChainVerifier}), it must not be revoked, and it must have one of the allowed names,
+ * if there are any. That of a server must be for its host, if the connection asks for that. Any
+ * thread.
+ *
+ * <p>The newest CAs and revocations count in each handshake. A handshake that resumes an earlier
+ * session has no certificate; then Netty asks again about the one of that session.
+ */
+final class ReloadableTrustManager extends X509ExtendedTrustManager
+    implements ResumableX509ExtendedTrustManager {
+
+  private final Trust trust;
+  private final Supplier<Instant> clock;
+  private volatile Trusted current;
+
+  /** What can change while the member runs. */
+  private record Trusted(List<X509Certificate> authorities, List<X509CRL> revocations) {}
+
+  /**
+   * Creates a trust manager.
+   *
+   * @param trust the allowed names
+   * @param authorities certificates of the trusted CAs
+   * @param revocations lists of revoked certificates
+   * @param clock the time, by which certificates are valid
+   */
+  ReloadableTrustManager(
+      Trust trust,
+      List<X509Certificate> authorities,
+      List<X509CRL> revocations,
+      Supplier<Instant> clock) {
+    this.trust = trust;
+    this.clock = clock;
+    this.current = new Trusted(authorities, revocations);
+  }
+
+  /** Replaces CAs and revocations. */
+  void set(List<X509Certificate> authorities, List<X509CRL> revocations) {
+    current = new Trusted(authorities, revocations);
+  }
+
+  /**
+   * Checks the certificate of another party.
+   *
+   * @param host for which it must be; null for any
+   */
+  private void check(X509Certificate[] chain, Role role, @Nullable String host)
+      throws CertificateException {
+    Trusted trusted = current;
+    X509Certificate certificate = chain[0];
+    ChainVerifier verifier =
+        new ChainVerifier(trusted.authorities, List.of(chain), role, clock.get());
+    boolean forHost = host == null || SubjectNames.isFor(certificate, host);
+    if (host != null && !forHost && SubjectNames.isCommonNameFor(certificate, host)) {
+      forHost = true;
+      verifier.identifiedByCommonName();
+    }
+    verifier.verify();
+    if (!forHost) {
+      throw ChainVerifier.refuse(
+          certificate, "is valid for " + SubjectNames.hosts(certificate) + ", not for " + host);
+    }
+    checkNotRevoked(chain, trusted.revocations);
+    checkAllowed(certificate);
+  }
+
+  private static void checkNotRevoked(X509Certificate[] chain, List<X509CRL> revocations)
+      throws CertificateException {
+    for (X509Certificate certificate : chain) {
+      for (X509CRL list : revocations) {
+        if (list.isRevoked(certificate)) {
+          throw new CertificateException(
+              "certificate " + certificate.getSerialNumber().toString(16) + " is revoked");
+        }
+      }
+    }
+  }
+
+  private void checkAllowed(X509Certificate certificate) throws CertificateException {
+    if (!trust.names().isEmpty()) {
+      String name = SubjectNames.commonName(certificate);
+      if (name == null || !trust.names().contains(name)) {
+        throw new CertificateException("common name " + name + " is not allowed");
+      }
+    }
+    if (!trust.hosts().isEmpty()
+        && trust.hosts().stream().noneMatch(host -> SubjectNames.isFor(certificate, host))) {
+      throw new CertificateException(
+          "client certificate authentication failed: it is for none of the allowed hosts");
+    }
+  }
+
+  /** Returns the host that a connection expects; null if it has turned that check off. */
+  private static @Nullable String expectedHost(SSLParameters parameters, SSLSession handshake) {
+    String algorithm = parameters.getEndpointIdentificationAlgorithm();
+    if (algorithm == null || algorithm.isEmpty()) {
+      return null;
+    }
+    String host = handshake.getPeerHost();
+    return host == null ? "" : host; // no certificate is for the empty name
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return current.authorities.toArray(X509Certificate[]::new);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
+      throws CertificateException {
+    check(chain, Role.CLIENT, null);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String exchange, Socket socket)
+      throws CertificateException {
+    check(chain, Role.CLIENT, null);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String exchange)
+      throws CertificateException {
+    check(chain, Role.CLIENT, null);
+  }
+
+  @Override
+  public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    check(chain, Role.CLIENT, null);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
+      throws CertificateException {
+    check(
+        chain, Role.SERVER, expectedHost(engine.getSSLParameters(), engine.getHandshakeSession()));
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String exchange, Socket socket)
+      throws CertificateException {
+    SSLSocket secure = (SSLSocket) socket;
+    check(
+        chain, Role.SERVER, expectedHost(secure.getSSLParameters(), secure.getHandshakeSession()));
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String exchange)
+      throws CertificateException {
+    check(chain, Role.SERVER, null);
+  }
+
+  /** The host is not compared: Java resumes a session only with the host that it began with. */
+  @Override
+  public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    check(chain, Role.SERVER, null);
+  }
+}

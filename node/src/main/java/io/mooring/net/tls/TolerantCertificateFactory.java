@@ -1,0 +1,162 @@
+package io.mooring.net.tls;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.Provider;
+import java.security.Security;
+import java.security.cert.CRL;
+import java.security.cert.CRLException;
+import java.security.cert.CertPath;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateFactorySpi;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.util.Properties;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses certificates that Go accepts and the JDK does not, such as those with an empty issuer or
+ * subject. The JDK parses whatever it can; Bouncy Castle gets the rest.
+ *
+ * <p>A handshake parses with the first security provider of the process, and has no other hook. So
+ * {@link #install} puts this factory there. It decides only what is well-formed, not what is
+ * trusted.
+ */
+final class TolerantCertificateFactory extends CertificateFactorySpi {
+
+  static final String X509 = "X.509";
+
+  private static final String PROVIDER = "MooringX509";
+
+  /** Go's limit for a message with certificates. The JDK's is 32 KiB, too little for many names. */
+  private static final int MAX_HANDSHAKE_MESSAGE_BYTES = 256 << 10;
+
+  private static final String MAX_HANDSHAKE_MESSAGE = "jdk.tls.maxHandshakeMessageSize";
+
+  private final CertificateFactory strict;
+
+  private TolerantCertificateFactory(CertificateFactory strict) {
+    this.strict = strict;
+  }
+
+  /** Makes this the factory of the process. To be called before its first handshake. Any thread. */
+  static void install() {
+    if (Security.getProvider(PROVIDER) != null) {
+      return;
+    }
+    if (System.getProperty(MAX_HANDSHAKE_MESSAGE) == null) {
+      System.setProperty(MAX_HANDSHAKE_MESSAGE, Integer.toString(MAX_HANDSHAKE_MESSAGE_BYTES));
+    }
+    System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
+    // A handshake knows Ed25519 keys only by the name that the JDK gives them.
+    System.setProperty(Properties.EMULATE_ORACLE, "true");
+    try {
+      // Of threads that race here, the first one adds its provider.
+      Security.insertProviderAt(new FactoryProvider(CertificateFactory.getInstance(X509)), 1);
+    } catch (CertificateException e) {
+      throw new AssertionError("every Java platform has X.509", e);
+    }
+  }
+
+  private static final class FactoryProvider extends Provider {
+
+    private static final long serialVersionUID = 1L;
+
+    FactoryProvider(CertificateFactory strict) {
+      super(PROVIDER, "1", "X.509 certificates as Go parses them");
+      String name = TolerantCertificateFactory.class.getName();
+      putService(
+          new Service(this, "CertificateFactory", X509, name, List.of(), null) {
+            @Override
+            public Object newInstance(@Nullable Object parameter) {
+              return new TolerantCertificateFactory(strict);
+            }
+          });
+    }
+  }
+
+  /** Loading Bouncy Castle's provider takes half a second, so it happens only when needed. */
+  private static CertificateFactorySpi tolerant() {
+    return new org.bouncycastle.jcajce.provider.asymmetric.x509.CertificateFactory();
+  }
+
+  @Override
+  public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
+    if (!(in instanceof ByteArrayInputStream bytes)) {
+      return strict.generateCertificate(in);
+    }
+    bytes.mark(0);
+    try {
+      return strict.generateCertificate(bytes);
+    } catch (CertificateException refusal) {
+      bytes.reset();
+      X509Certificate parsed = parseTolerantly(bytes.readAllBytes());
+      if (parsed == null) {
+        throw refusal;
+      }
+      return parsed;
+    }
+  }
+
+  /** Returns null for what Go refuses, too: other encodings than DER, negative serial numbers. */
+  private static @Nullable X509Certificate parseTolerantly(byte[] der) {
+    try {
+      if (Arrays.equals(ASN1Primitive.fromByteArray(der).getEncoded(ASN1Encoding.DER), der)
+          && tolerant().engineGenerateCertificate(new ByteArrayInputStream(der))
+              instanceof X509Certificate parsed
+          && parsed.getSerialNumber().signum() >= 0
+          && parsed.getPublicKey() != null) {
+        return parsed;
+      }
+      return null;
+    } catch (IOException | CertificateException | RuntimeException malformed) {
+      return null;
+    }
+  }
+
+  @Override
+  public Collection<? extends CRL> engineGenerateCRLs(InputStream in) throws CRLException {
+    return strict.generateCRLs(in);
+  }
+
+  @Override
+  public Collection<? extends Certificate> engineGenerateCertificates(InputStream in)
+      throws CertificateException {
+    return strict.generateCertificates(in);
+  }
+
+  @Override
+  public CRL engineGenerateCRL(InputStream in) throws CRLException {
+    return strict.generateCRL(in);
+  }
+
+  @Override
+  public CertPath engineGenerateCertPath(InputStream in) throws CertificateException {
+    return strict.generateCertPath(in);
+  }
+
+  @Override
+  public CertPath engineGenerateCertPath(InputStream in, String encoding)
+      throws CertificateException {
+    return strict.generateCertPath(in, encoding);
+  }
+
+  @Override
+  public CertPath engineGenerateCertPath(List<? extends Certificate> certificates)
+      throws CertificateException {
+    return strict.generateCertPath(certificates);
+  }
+
+  @Override
+  public Iterator<String> engineGetCertPathEncodings() {
+    return strict.getCertPathEncodings();
+  }
+}

@@ -1,9 +1,0 @@
-package io.mooring.server;
-
-/**
- * The ids of a member and of its cluster, to which a data directory belongs for ever.
- *
- * @param clusterId unsigned
- * @param memberId unsigned
- */
-public record Identity(long clusterId, long memberId) {}

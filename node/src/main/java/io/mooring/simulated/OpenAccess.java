@@ -1,0 +1,37 @@
+package io.mooring.simulated;
+
+import io.mooring.auth.Tokens;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Caller;
+import io.mooring.raft.Consensus;
+import io.mooring.read.LeaseReader;
+import io.mooring.service.AccessControl;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/** The access control of members whose clients send no tokens. */
+public final class OpenAccess implements Tokens {
+
+  private OpenAccess() {}
+
+  /** Returns the access control over a consensus. */
+  public static AccessControl over(Consensus consensus, Loop loop) {
+    return new AccessControl(consensus, new OpenAccess(), new LeaseReader(loop, task -> false));
+  }
+
+  @Override
+  public @Nullable Caller verify(String token, View view) {
+    throw new AssertionError("no client uses tokens");
+  }
+
+  @Override
+  public Future<@Nullable Caller> verifyNew(Loop loop, long deadlineNs, String token, View view) {
+    throw new AssertionError("no client uses tokens");
+  }
+
+  @Override
+  public Future<String> issue(Loop loop, long deadlineNs, String user, View view) {
+    throw new AssertionError("no client uses tokens");
+  }
+}

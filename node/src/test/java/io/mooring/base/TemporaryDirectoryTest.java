@@ -1,0 +1,54 @@
+package io.mooring.base;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class TemporaryDirectoryTest {
+
+  private static final String PREFIX = "mooring-test-" + ProcessHandle.current().pid() + "-";
+
+  /** Creates the remains of a killed process: a directory with files, and a lock that is free. */
+  private static Path directoryOfKilledProcess() throws IOException {
+    Path left = Files.createTempDirectory(PREFIX);
+    Files.createFile(left.resolve("LOCK"));
+    Files.writeString(left.resolve("native.so"), "code");
+    return left;
+  }
+
+  @Test
+  void directoriesOfKilledProcessesAreDeletedAndThoseInUseAreKept() throws IOException {
+    Path left = directoryOfKilledProcess();
+    Path beingCreated = Files.createTempDirectory(PREFIX);
+    Path diedEarly = Files.createTempDirectory(PREFIX);
+    Files.setLastModifiedTime(diedEarly, FileTime.from(Instant.now().minus(Duration.ofMinutes(5))));
+    try (TemporaryDirectory inUse = TemporaryDirectory.create(PREFIX)) {
+      assertThat(left).doesNotExist();
+      assertThat(diedEarly).doesNotExist();
+      try (TemporaryDirectory next = TemporaryDirectory.create(PREFIX)) {
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(next.path())))
+            .isEqualTo("rwx------");
+        assertThat(inUse.path()).exists();
+        assertThat(beingCreated).exists();
+      }
+    }
+    Files.delete(beingCreated);
+  }
+
+  @Test
+  void closingDeletesTheDirectory() throws IOException {
+    Path path;
+    try (TemporaryDirectory directory = TemporaryDirectory.create(PREFIX)) {
+      path = directory.path();
+      Files.writeString(Files.createDirectory(path.resolve("deep")).resolve("file"), "text");
+    }
+    assertThat(path).doesNotExist();
+  }
+}

@@ -1,0 +1,185 @@
+package io.mooring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.AuthEnableRequest;
+import io.mooring.api.etcdserverpb.AuthEnableResponse;
+import io.mooring.api.etcdserverpb.AuthUserAddRequest;
+import io.mooring.api.etcdserverpb.AuthUserAddResponse;
+import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
+import io.mooring.api.etcdserverpb.AuthUserGrantRoleResponse;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.FanOut;
+import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Recorder;
+import io.mooring.bench.load.Registry;
+import io.mooring.net.tls.CertificateAuthority.Use;
+import io.mooring.net.tls.TestAuthority;
+import io.mooring.testing.TestNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs every operation of {@code mooring bench} against a member, which must answer all rightly.
+ */
+class BenchLoadTest {
+
+  private static final KeySpace SPACE = KeySpace.of(1_200, 300, 8);
+
+  @TempDir private static Path directory;
+
+  private static TestNode member;
+  private static Connector connector;
+  private static Load load;
+
+  @BeforeAll
+  static void start() throws IOException {
+    member = TestNode.start(directory, "memory");
+    connector = new Connector(1, Credentials.NONE);
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    load = Load.connect(connector, List.of(endpoint), SPACE, 8, 1);
+    load.prepare(1);
+  }
+
+  @AfterAll
+  static void stop() throws IOException {
+    Load.clean(connector, new Endpoint("127.0.0.1", member.clientPort(), false), 8);
+    load.close();
+    connector.close();
+    member.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "put",
+        "get",
+        "get-serializable",
+        "range-10",
+        "range-1200",
+        "range-1200-paged",
+        "range-1200-streamed",
+        "range-10-counted",
+        "txn",
+        "delete",
+        "lease",
+        "renew",
+        "renew-each",
+        "renew=40,range-10=35,get=15,put=10"
+      })
+  void everyAnswerIsRight(String operations) throws IOException {
+    Mix mix = Mix.parse(operations, SPACE);
+    Recorder closed = load.run(mix, 0, 0.2, Load.Progress.NONE);
+    assertThat(closed.failures()).isEmpty();
+    assertThat(closed.allLatencies().getTotalCount()).isPositive();
+  }
+
+  @Test
+  void aFixedRateIsKeptAndEveryArrivalIsCounted() throws IOException {
+    Recorder paced = load.run(Mix.parse("get", SPACE), 100, 0.5, Load.Progress.NONE);
+    assertThat(paced.failures()).isEmpty();
+    assertThat(paced.allLatencies().getTotalCount()).isEqualTo(50);
+  }
+
+  @Test
+  void usersAndCertificatesWork(@TempDir Path own) throws IOException {
+    TestAuthority authority = new TestAuthority(own, "clients");
+    authority.write("server", authority.issue("server", Use.SERVER));
+    authority.write("client", authority.issue("client", Use.CLIENT));
+    Path trusted = authority.write("ca.crt");
+    Credentials credentials =
+        new Credentials(trusted, own.resolve("client.crt"), own.resolve("client.key"), "root:pw");
+    try (TestNode node =
+            TestNode.start(
+                own.resolve("data"),
+                "memory",
+                "--listen-client-urls=https://127.0.0.1:0",
+                "--client-cert-auth",
+                "--cert-file=" + own.resolve("server.crt"),
+                "--key-file=" + own.resolve("server.key"),
+                "--trusted-ca-file=" + trusted);
+        Connector secure = new Connector(1, credentials)) {
+      Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), true);
+      String auth = "/etcdserverpb.Auth/";
+      secure.call(
+          endpoint,
+          auth + "UserAdd",
+          AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build(),
+          AuthUserAddResponse.parser());
+      secure.call(
+          endpoint,
+          auth + "UserGrantRole",
+          AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build(),
+          AuthUserGrantRoleResponse.parser());
+      secure.call(
+          endpoint,
+          auth + "AuthEnable",
+          AuthEnableRequest.getDefaultInstance(),
+          AuthEnableResponse.parser());
+      secure.logIn(endpoint);
+      try (Load users = Load.connect(secure, List.of(endpoint), SPACE, 2, 1)) {
+        users.prepare(1);
+        Recorder recorder = users.run(Mix.parse("put", SPACE), 0, 0.1, Load.Progress.NONE);
+        assertThat(recorder.failures()).isEmpty();
+        assertThat(recorder.allLatencies().getTotalCount()).isPositive();
+      }
+    }
+  }
+
+  @Test
+  void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    Registry registry = new Registry(connector, List.of(endpoint), 50, 10);
+    registry.register().join();
+    registry.watch().join();
+    registry.deploy(20);
+    registry.change(100, 1).join();
+    Registry.Outcome outcome = registry.outcome(10).join();
+    Histogram lateUs = registry.die(5, 30).join();
+    registry.finish().join();
+    assertThat(lateUs.getTotalCount()).isEqualTo(5);
+    assertThat(lateUs.getMaxValue()).as("all five were seen to expire").isLessThan(20_000_000);
+    assertThat(outcome.missed()).isZero();
+    assertThat(outcome.expired()).isZero();
+    assertThat(outcome.latencies().getTotalCount()).isEqualTo(120);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void everyWatcherSeesEveryChange(int loops) throws IOException {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    try (Connector several = new Connector(loops, Credentials.NONE);
+        FanOut fanOut = FanOut.open(several, List.of(endpoint), SPACE, 25, loops)) {
+      FanOut.Outcome full = fanOut.run(0, 0.3, Load.Progress.NONE);
+      assertThat(full.missed()).isZero();
+      assertThat(full.failure()).isEmpty();
+      assertThat(full.last().getTotalCount()).isPositive();
+      FanOut.Outcome paced = fanOut.run(100, 0.5, Load.Progress.NONE);
+      assertThat(paced.missed()).isZero();
+      assertThat(paced.first().getTotalCount()).isEqualTo(50);
+      assertThat(paced.last().getTotalCount()).isEqualTo(50);
+      assertThat(paced.last().getMean()).isGreaterThanOrEqualTo(paced.first().getMean());
+    }
+  }
+
+  @Test
+  void aWrongAnswerCountsAsAFailure() throws IOException {
+    // The keys have values of 300 bytes, so that this key space finds each of them wrong.
+    Mix other = Mix.parse("get", KeySpace.of(1_200, 301, 8));
+    Recorder recorder = load.run(other, 100, 0.1, Load.Progress.NONE);
+    assertThat(recorder.succeededCalls()).isZero();
+    assertThat(recorder.failures()).containsKey("wrong answer: a key has the value of another");
+  }
+}

@@ -1,0 +1,129 @@
+package io.mooring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.net.tls.CertificateAuthority;
+import io.mooring.net.tls.CertificateAuthority.Use;
+import io.mooring.net.tls.CertifiedKey;
+import io.mooring.net.tls.TestAuthority;
+import io.mooring.testing.TestNode;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The commands against a member with TLS, with right and wrong options. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class CommandTlsTest {
+
+  private static final PrintStream QUIET = new PrintStream(OutputStream.nullOutputStream());
+
+  private Path files;
+  private TestNode secure;
+  private TestNode plain;
+
+  @BeforeAll
+  void start(@TempDir Path temp) {
+    files = temp;
+    Instant now = Instant.now();
+    Duration day = Duration.ofDays(1);
+    CertificateAuthority ca = CertificateAuthority.create("ca", now, day);
+    TestAuthority other = new TestAuthority(files, "other");
+    other.write("other.crt");
+    other.write("stranger", other.issue("stranger", Use.CLIENT));
+    other.write("server", ca.issue("server", List.of("127.0.0.1"), Use.SERVER, now, day));
+    other.write("ann", ca.issue("ann", List.of(), Use.CLIENT, now, day));
+    other.write("old", ca.issue("old", List.of(), Use.CLIENT, now.minus(day).minus(day), day));
+    TestAuthority.write(files.resolve("ca.crt"), CertifiedKey.pem(ca.key().certificate()));
+    plain = TestNode.start(files.resolve("plain"), "memory");
+    secure =
+        TestNode.start(
+            files.resolve("secure"),
+            "memory",
+            "--listen-client-urls=https://127.0.0.1:0",
+            "--cert-file=" + files.resolve("server.crt"),
+            "--key-file=" + files.resolve("server.key"),
+            "--trusted-ca-file=" + files.resolve("ca.crt"));
+  }
+
+  @AfterAll
+  void stop() {
+    secure.close();
+    plain.close();
+  }
+
+  /** Turns {@code cacert=ca.crt} into a flag with the path of that file. */
+  private List<String> words(String options, String... more) {
+    List<String> words = new ArrayList<>(List.of(more));
+    for (String option : options.split(" ", -1)) {
+      if (!option.isEmpty()) {
+        words.add("--" + option.replace("=", "=" + files + "/"));
+      }
+    }
+    return words;
+  }
+
+  private int health(String url, String options) {
+    return HealthCommand.run(words(options, url), Map.of(), QUIET);
+  }
+
+  private int save(String url, String options) {
+    String file = files.resolve("backup.db").toString();
+    return SnapshotSave.run(words(options, file, "--endpoints=" + url), Map.of(), QUIET, QUIET);
+  }
+
+  @Test
+  void theRightOptionsWork() {
+    String url = "https://127.0.0.1:" + secure.clientPort();
+    assertThat(health(url, "cacert=ca.crt cert=ann.crt key=ann.key")).isZero();
+    assertThat(health(url, "insecure-skip-tls-verify cert=ann.crt key=ann.key")).isZero();
+    assertThat(save(url, "cacert=ca.crt cert=ann.crt key=ann.key")).isZero();
+    Map<String, String> environment =
+        Map.of(
+            "ETCDCTL_CACERT", files + "/ca.crt",
+            "ETCDCTL_CERT", files + "/ann.crt",
+            "ETCDCTL_KEY", files + "/ann.key");
+    assertThat(HealthCommand.run(List.of(url + "/readyz"), environment, QUIET)).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          http://127.0.0.1  | ''                                 | this port requires TLS
+          https://127.0.0.1 | ''                                 | give its CA with --cacert
+          https://127.0.0.1 | cacert=other.crt                   | give its CA with --cacert
+          https://localhost | cacert=ca.crt                      | for 127.0.0.1, not for localhost
+          https://127.0.0.1 | cacert=ca.crt                      | requires a client certificate
+          https://127.0.0.1 | cacert=ca.crt cert=stranger.crt key=stranger.key | refuses the client
+          https://127.0.0.1 | cacert=ca.crt cert=old.crt key=old.key | --cert has expired at
+          https://127.0.0.1 | cacert=ca.crt cert=ann.crt key=old.key | is not the key of
+          https://127.0.0.1 | cacert=ca.crt cert=ann.crt         | must be given together with key
+          https://127.0.0.1 | cacert=missing                     | no such file
+          """)
+  void aFailureNamesItsCause(String host, String options, String cause) {
+    String url = host + ":" + secure.clientPort();
+    assertThatThrownBy(() -> health(url, options)).hasMessageContaining(cause);
+    assertThatThrownBy(() -> save(url, options)).hasMessageContaining(cause);
+  }
+
+  @Test
+  void aPortWithoutTlsIsNamedAsSuch() {
+    String url = "https://127.0.0.1:" + plain.clientPort();
+    assertThatThrownBy(() -> health(url, "cacert=ca.crt")).hasMessageContaining("has no TLS");
+    assertThatThrownBy(() -> save(url, "cacert=ca.crt")).hasMessageContaining("has no TLS");
+  }
+}

@@ -1,0 +1,33 @@
+package io.mooring.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SystemdNotifierTest {
+
+  @TempDir Path temp;
+
+  @Test
+  void statesAreSentToPathsAndToAbstractNames() throws IOException {
+    String name = "@mooring-test/" + ProcessHandle.current().pid();
+    for (String address : new String[] {temp.resolve("notify").toString(), name}) {
+      try (NotifySocket systemd = new NotifySocket(address)) {
+        SystemdNotifier notifier = new SystemdNotifier(address);
+        notifier.send(SystemdNotifier.READY);
+        notifier.send(SystemdNotifier.STOPPING);
+        assertThat(systemd.received()).as(address).containsExactly("READY=1", "STOPPING=1");
+      }
+    }
+  }
+
+  @Test
+  void withoutSystemdNothingIsSent() {
+    new SystemdNotifier(null).send(SystemdNotifier.READY);
+    new SystemdNotifier("").send(SystemdNotifier.READY);
+    new SystemdNotifier(temp.resolve("absent").toString()).send(SystemdNotifier.READY);
+  }
+}

@@ -1,0 +1,181 @@
+package io.mooring.config;
+
+import static io.mooring.config.ConfigTestKit.file;
+import static io.mooring.config.ConfigTestKit.read;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.mooring.api.testing.Covers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Every error message is one line with key, value and rule. */
+class BadConfigTest {
+
+  @TempDir Path directory;
+
+  private static void assertRefused(String line, String... parts) {
+    ConfigException refusal =
+        catchThrowableOfType(ConfigException.class, () -> read(line.split(" ")));
+    assertThat(refusal).as("nothing refused in: " + line).isNotNull();
+    assertThat(refusal.getMessage()).contains(parts).doesNotContain("\n");
+    assertThat(refusal.exitCode()).isBetween(1, 2);
+  }
+
+  private void assertFileRefused(String text, String... parts) throws Exception {
+    assertRefused("--config-file " + file(directory, text), parts);
+  }
+
+  @Test
+  @Covers("B63")
+  void unknownFlagsAreRefusedWithASuggestion() {
+    assertRefused("--data-dri /tmp/x", "unknown flag \"--data-dri\"", "did you mean --data-dir?");
+    assertRefused("-nmae=x", "\"--nmae\"", "--name?");
+    assertRefused("--qqqqqqqqqqqqqqq", "unknown flag");
+    assertRefused("--enable-v2", "unknown flag");
+    assertRefused("stray", "unexpected argument \"stray\"");
+    assertRefused("--name", "name");
+  }
+
+  @ParameterizedTest
+  @Covers({"B64", "B68", "B69", "B75"})
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--heartbeat-interval 0 | heartbeat-interval: \"0\": must be from 1",
+        "--heartbeat-interval x | heartbeat-interval: \"x\": must be a whole number",
+        "--election-timeout 0 | election-timeout: \"0\": must be from 1",
+        "--election-timeout 50001 | to 50000",
+        "--heartbeat-interval 100 --election-timeout 499 | at least 5 times heartbeat-interval",
+        "--quota-backend-bytes 1x | must be a whole number",
+        "--quota-backend-bytes 8GB | or have the unit KiB, MiB, GiB or TiB",
+        "--auto-compaction-retention -1 | auto-compaction-retention: \"-1\"",
+        "--auto-compaction-retention soon | must be hours or a duration",
+        "--auto-compaction-mode revision --auto-compaction-retention soon | number of revisions",
+        "--auto-compaction-mode never | must be one of periodic, revision",
+        "--max-request-bytes 0 | must be at least 1",
+        "--lease-expiry-guard-prefixes /a/=50,/b/ | must be PREFIX=PERCENT",
+        "--max-txn-ops -1 | must be at least 0",
+        "--max-concurrent-streams -1 | must be at least 0",
+        "--snapshot-count -1 | must be at least 0",
+        "--watch-progress-notify-interval 10 | must be a duration",
+        "--pre-vote=perhaps | must be true or false",
+        "--log-level loud | must be one of",
+        "--log-format xml | json, console",
+        "--logger capnslog | must be one of zap",
+        "--cors example.com | cors: \"example.com\": must be * or web sites such as https://",
+        "--cors https://a.example/path | must be * or web sites",
+        "--enable-log-rotation --log-outputs a.log --log-rotation-config-json {\"maxsize\":1.5}"
+            + " | maxsize must be a whole number",
+        "--discovery-srv a.b --initial-cluster default=http://a:1 | together with initial-cluster",
+        "--discovery-endpoints a:1 | needs discovery-token, too",
+        "--discovery-token t | needs discovery-endpoints, too",
+        "--discovery-endpoints a:1 --discovery-token t --discovery-srv a.b | with discovery-srv",
+        "--feature-gates Nope=true | unrecognized feature gate: \"Nope\"",
+      })
+  void invalidValuesAreRefusedWithTheRule(String line, String part) {
+    assertRefused(line, part);
+  }
+
+  @ParameterizedTest
+  @Covers({"B65", "B66"})
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--listen-client-urls http://127.0.0.1:2379 | --advertise-client-urls is required",
+        "--listen-peer-urls http://127.0.0.1:2380/x | without a path",
+        "--listen-peer-urls http://example.com:2380 | IP address or localhost",
+        "--listen-peer-urls http://300.1.1.1:2380 | IP address or localhost",
+        "--listen-peer-urls http://127.0.0.1 | and a port",
+        "--listen-peer-urls http://127.0.0.1:70000 | at most 65535",
+        "--listen-peer-urls 127.0.0.1:2380 | URLs like",
+        "--listen-peer-urls ftp://127.0.0.1:2380 | URLs like",
+        "--listen-peer-urls https://127.0.0.1:2380 | needs peer-cert-file and peer-key-file",
+        "--listen-metrics-urls https://127.0.0.1:2381 | needs cert-file and key-file, or auto-tls",
+        "--listen-peer-urls http://[::1:2380 | URLs like",
+        "--initial-cluster default=http://localhost:2380,default=http://localhost:2380 | duplicate"
+            + " url",
+        "--initial-cluster nonsense | must be name=url",
+        "--initial-cluster default=http://a:1,b=http://c:1,b=http://a:1 | duplicate url",
+        "--initial-cluster-state used | must be one of new, existing",
+        "--initial-cluster-state= | must be one of new, existing",
+      })
+  void invalidAddressesAndMembersAreRefused(String line, String part) {
+    assertRefused(line, part);
+  }
+
+  @ParameterizedTest
+  @Covers({"B70", "B71"})
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--listen-metrics-urls https://127.0.0.1:1 --cert-file /x"
+            + " | key-file: \"\": must be set together with cert-file",
+        "--peer-key-file /x | peer-cert-file: \"\": must be set together with peer-key-file",
+        "--peer-cert-file c --peer-key-file k --peer-trusted-ca-file /x"
+            + " --peer-cert-allowed-cn a --peer-cert-allowed-hostname b"
+            + " | cannot be combined with peer-cert-allowed-hostname",
+        "--tls-min-version TLS1.1 | must be one of",
+        "--tls-min-version TLS1.3 --tls-max-version TLS1.2 | must not be greater than",
+        "--tls-min-version TLS1.3 --cipher-suites TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
+            + " | cannot be set when TLS1.3 is the only version",
+        "--cipher-suites nonsense | \"nonsense\" is unknown",
+      })
+  void unusableSettingsForTlsAreRefused(String line, String part) {
+    assertRefused(line, part);
+  }
+
+  @ParameterizedTest
+  @Covers("B73")
+  @CsvSource(
+      delimiter = '|',
+      value = {"--storage-engine lmbd | did you mean lmdb?"})
+  void unknownEngine(String line, String part) {
+    assertRefused(line, "storage-engine", "lmdb, memory, rocksdb", part);
+  }
+
+  @Test
+  @Covers("B76")
+  void badFiles() throws Exception {
+    assertFileRefused("name: [a\n", "line 2");
+    assertFileRefused("name:\n\tx: 1\n", "line 2");
+    assertFileRefused("- a\n- b\n", "must be a mapping");
+    assertFileRefused("name: {a: b}\n", "name must be one value");
+    assertFileRefused("name: !!java.io.File [x]\n", "config-file");
+    assertFileRefused("a: &a [x,x]\nb: &b [*a,*a]\nname: [*b,*b]\n", "name must be one value");
+    assertFileRefused("name: " + "[".repeat(100) + "]".repeat(100), "config-file");
+    assertFileRefused("heartbeat-interval: 1.5\n", "heartbeat-interval", "whole number");
+    assertRefused("--config-file " + directory.resolve("absent"), "no such file");
+    assertRefused("--config-file " + directory, "cannot be read");
+    Path big = Files.write(directory.resolve("big.yml"), new byte[ConfigFile.MAX_BYTES + 1]);
+    assertRefused("--config-file " + big, "must not be larger than");
+    Path binary = Files.write(directory.resolve("binary.yml"), new byte[] {(byte) 0xff, 0});
+    assertRefused("--config-file " + binary, "UTF-8");
+  }
+
+  @ParameterizedTest
+  @Covers("X20")
+  @ValueSource(
+      strings = {
+        "--listen-peer-urls=http://127.0.0.1:1,http://root:a,/hunter2@127.0.0.1:2380",
+        "--discovery-endpoints=https://root:hunter2@a:2379",
+        "--discovery-endpoints=root:hunter2@a:2379",
+        "--initial-cluster=a=http://root:hunter2@a:1,b=http://root:hunter2@a:1",
+        "--discovery-token=hunter2",
+      })
+  void passwordsAreNotShown(String line) {
+    assertThat(catchThrowableOfType(ConfigException.class, () -> read(line)).getMessage())
+        .contains("...")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void valuesAreShownEscaped() {
+    assertRefused("--name a\u001b[31m/b", "\\u001b");
+  }
+}

@@ -1,0 +1,114 @@
+package io.mooring.it.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderResponse;
+import io.mooring.api.testing.Seed;
+import io.mooring.check.Report;
+import io.mooring.it.Release;
+import io.mooring.it.cluster.KeptState;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.Puts;
+import io.mooring.it.cluster.ServerCluster;
+import io.mooring.it.cluster.Workload;
+import io.mooring.testing.RawClient;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members of {@link Release#FIRST_PROTOCOL} and of this build work in one cluster. */
+@Tag("long")
+class RollingUpgradeIT {
+
+  private static final int CLIENTS = 8;
+  private static final int ANSWERS = 150;
+  private static final String NO_HELD_LOG = "--max-held-log-bytes=0";
+
+  /** Together, so many puts of a megabyte exceed the log that a member keeps in memory. */
+  private static final int LARGE_PUTS = 84;
+
+  @TempDir Path temp;
+
+  /** One member at a time, as docs/production.md describes, and then back. */
+  @Test
+  void clientsKeepWritingWhileMembersChangeTheirVersion(TestReporter reporter) {
+    List<Program> previous = Stream.of("lmdb", "rocksdb", "memory").map(this::previous).toList();
+    long seed = Seed.of("history.seed");
+    try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
+      try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
+        for (List<Program> next : List.of(Program.mixed(), previous)) {
+          for (int member = 0; member < next.size(); member++) {
+            load.awaitAnswers(ANSWERS);
+            cluster.sigterm(member);
+            cluster.becomes(member, next.get(member));
+            cluster.restart(member);
+            // Each version leads members of the other one, for a while.
+            makeLeader(cluster, member);
+          }
+        }
+        load.awaitAnswers(ANSWERS);
+        Report report = load.judge();
+        reporter.publishEntry("upgrade and back", report.toString());
+        assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
+      }
+      assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachVersionLoadsTheSnapshotOfTheOther(boolean previousSends) {
+    Program previous = previous("lmdb", NO_HELD_LOG);
+    Program present = Program.mooring("lmdb", NO_HELD_LOG);
+    Program sender = previousSends ? previous : present;
+    List<Program> programs = List.of(sender, sender, previousSends ? present : previous);
+    try (ServerCluster cluster = ServerCluster.start(temp, programs);
+        Puts puts = new Puts(cluster, 30_000)) {
+      cluster.awaitLeader();
+      cluster.sigterm(2);
+      int leader = cluster.awaitLeaderAmong(0, 1);
+      String value = "v".repeat(1_000_000);
+      for (int i = 0; i < LARGE_PUTS; i++) {
+        puts.put(leader, "k" + i % 4, value).value();
+      }
+      cluster.restart(2);
+      Awaitility.await().until(() -> cluster.output(2).contains("installed a transfer snapshot"));
+      assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
+    }
+  }
+
+  private static void makeLeader(ServerCluster cluster, int member) {
+    MoveLeaderRequest request =
+        MoveLeaderRequest.newBuilder().setTargetID(cluster.memberId(member)).build();
+    Awaitility.await("a hand-over")
+        .until(
+            () -> {
+              try (RawClient leader =
+                  new RawClient(cluster.clientPorts().get(cluster.awaitLeader()))) {
+                return leader
+                    .call(
+                        "etcdserverpb.Maintenance/MoveLeader",
+                        request,
+                        MoveLeaderResponse.getDefaultInstance())
+                    .ok();
+              }
+            });
+  }
+
+  private Program previous(String engine, String... flags) {
+    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command(temp));
+    command.add("--storage-engine=" + engine);
+    command.addAll(List.of(flags));
+    return new Program("previous-" + engine, command);
+  }
+}

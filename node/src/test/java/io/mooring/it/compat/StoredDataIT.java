@@ -1,0 +1,234 @@
+package io.mooring.it.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.AuthRoleAddRequest;
+import io.mooring.api.etcdserverpb.AuthRoleAddResponse;
+import io.mooring.api.etcdserverpb.AuthRoleListRequest;
+import io.mooring.api.etcdserverpb.AuthRoleListResponse;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.CompactionResponse;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
+import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.etcdserverpb.ResponseHeader;
+import io.mooring.it.Release;
+import io.mooring.it.ServerProcess;
+import io.mooring.testing.EventTape;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.RawClient.Reply;
+import io.mooring.testing.Tools;
+import io.mooring.testing.Users;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Data that a release has stored opens whole. The release writes, and answers questions about all
+ * of its state; this build must give the same answers from the same files.
+ */
+@Tag("long")
+class StoredDataIT {
+
+  private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
+  private static final int WRITES = 120;
+  private static final int REVISION_STEP = 10;
+  private static final String PASSWORD = "secret";
+
+  @TempDir Path temp;
+  private final Random random = new Random(1);
+  private final int clientPort = Tools.freePort();
+  private final int peerPort = Tools.freePort();
+  private long leases;
+  private long compacted;
+
+  @ParameterizedTest
+  @CsvSource({
+    "FIRST_FORMAT, lmdb", "FIRST_FORMAT, rocksdb", "FIRST_FORMAT, memory",
+    "FIRST_PROTOCOL, lmdb", "FIRST_PROTOCOL, rocksdb", "FIRST_PROTOCOL, memory"
+  })
+  void aDataDirectoryOpensWhole(Release release, String engine) {
+    List<String> old = release.command(temp);
+    List<String> present = ServerProcess.javaCommand();
+    Path data = temp.resolve("data");
+    // After a stop the engine has the data, and after a kill the log has the rest.
+    try (ServerProcess server = start(old, data, engine);
+        RawClient client = new RawClient(clientPort)) {
+      write(client);
+      server.sigterm();
+      server.awaitEnd();
+    }
+    Map<String, Object> answers;
+    try (ServerProcess server = start(old, data, engine);
+        RawClient client = new RawClient(clientPort)) {
+      write(client);
+      answers = answers(client);
+      answers.put("identity", identity(client));
+      server.kill9();
+    }
+
+    // A rolling upgrade may be taken back, so the release must read what this build adds.
+    List<List<String>> successors =
+        release == Release.FIRST_PROTOCOL ? List.of(present, old) : List.of(present, present);
+    for (List<String> program : successors) {
+      try (ServerProcess server = start(program, data, engine);
+          RawClient client = new RawClient(clientPort)) {
+        assertThat(identity(client)).isEqualTo(answers.remove("identity"));
+        assertThat(answers(client)).isEqualTo(answers);
+        write(client);
+        answers = answers(client);
+        answers.put("identity", identity(client));
+        server.sigterm();
+        assertThat(server.awaitEnd()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void usersAndABackupOpenWhole() {
+    List<String> old = Release.FIRST_PROTOCOL.command(temp);
+    List<String> present = ServerProcess.javaCommand();
+    Path data = temp.resolve("data");
+    Path restored = temp.resolve("restored");
+    String backup = temp.resolve("backup.db").toString();
+    Map<String, Object> answers;
+    try (ServerProcess server = start(old, data, "lmdb");
+        RawClient client = new RawClient(server.clientPort())) {
+      write(client);
+      AuthRoleAddRequest role = AuthRoleAddRequest.newBuilder().setName("reader").build();
+      Users.call(client, "RoleAdd", role, AuthRoleAddResponse.getDefaultInstance());
+      answers = answers(client);
+      Users.enable(client, PASSWORD);
+      String endpoint = "--endpoints=" + ServerProcess.url(clientPort);
+      run(old, "snapshot", "save", backup, endpoint, "--user=root:" + PASSWORD);
+    }
+    run(present, "snapshot", "restore", backup, "--data-dir=" + restored, "--storage-engine=lmdb");
+
+    for (Path directory : List.of(data, restored)) {
+      try (ServerProcess server = start(present, directory, "lmdb");
+          RawClient client = new RawClient(server.clientPort())) {
+        assertThat(range(client, 0).ok()).as("a read without a login").isFalse();
+        RawClient root = client.as(Users.logIn(client, "root", PASSWORD));
+        assertThat(answers(root)).isEqualTo(answers);
+        AuthRoleListRequest roles = AuthRoleListRequest.getDefaultInstance();
+        assertThat(
+                Users.call(root, "RoleList", roles, AuthRoleListResponse.getDefaultInstance())
+                    .getRolesList())
+            .contains("reader");
+      }
+    }
+  }
+
+  /** Adds a lease, puts and deletes, and compacts some of the history. */
+  private void write(RawClient client) {
+    long lease = ++leases;
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(lease).setTTL(3_600).build();
+    client
+        .call("etcdserverpb.Lease/LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance())
+        .value();
+    for (int i = 0; i < WRITES; i++) {
+      // Long keys and values take other forms in an engine than short ones.
+      int number = random.nextInt(40);
+      ByteString key = ByteString.copyFromUtf8("k".repeat(number == 0 ? 2_000 : 1) + number);
+      if (i % 7 == 6) {
+        DeleteRangeRequest delete = DeleteRangeRequest.newBuilder().setKey(key).build();
+        client
+            .call("etcdserverpb.KV/DeleteRange", delete, DeleteRangeResponse.getDefaultInstance())
+            .value();
+        continue;
+      }
+      byte[] value = new byte[random.nextInt(i % 20 == 0 ? 20_000 : 50)];
+      random.nextBytes(value);
+      PutRequest put =
+          PutRequest.newBuilder()
+              .setKey(key)
+              .setValue(ByteString.copyFrom(value))
+              .setLease(i % 3 == 0 ? lease : 0)
+              .build();
+      client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).value();
+    }
+    compacted += WRITES / 2;
+    CompactionRequest compact = CompactionRequest.newBuilder().setRevision(compacted).build();
+    client
+        .call("etcdserverpb.KV/Compact", compact, CompactionResponse.getDefaultInstance())
+        .value();
+  }
+
+  /** Returns the keys at some revisions, all events since the compaction, and the leases. */
+  private Map<String, Object> answers(RawClient client) {
+    Map<String, Object> answers = new TreeMap<>();
+    long revision = range(client, 0).value().getHeader().getRevision();
+    assertThat(range(client, compacted - 1).status().getDescription()).contains("compacted");
+    for (long at = compacted; at <= revision; at += REVISION_STEP) {
+      answers.put("keys at " + at, range(client, at).value().getKvsList());
+    }
+    answers.put("keys", range(client, 0).value().getKvsList());
+    answers.put("events", new EventTape(client, compacted + 1).awaitRevision(revision));
+    for (long id = 1; id <= leases; id++) {
+      LeaseTimeToLiveResponse lease =
+          client
+              .call(
+                  "etcdserverpb.Lease/LeaseTimeToLive",
+                  LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build(),
+                  LeaseTimeToLiveResponse.getDefaultInstance())
+              .value();
+      assertThat(lease.getGrantedTTL()).isEqualTo(3_600);
+      answers.put(
+          "lease " + id,
+          lease.getKeysList().stream().map(ByteString::toStringUtf8).sorted().toList());
+    }
+    return answers;
+  }
+
+  private static List<Long> identity(RawClient client) {
+    ResponseHeader header = range(client, 0).value().getHeader();
+    return List.of(header.getClusterId(), header.getMemberId());
+  }
+
+  private static Reply<RangeResponse> range(RawClient client, long revision) {
+    RangeRequest all =
+        RangeRequest.newBuilder()
+            .setKey(EVERYTHING)
+            .setRangeEnd(EVERYTHING)
+            .setRevision(revision)
+            .build();
+    return client.call("etcdserverpb.KV/Range", all, RangeResponse.getDefaultInstance());
+  }
+
+  private ServerProcess start(List<String> program, Path data, String engine) {
+    List<String> command = new ArrayList<>(program);
+    command.addAll(
+        List.of(
+            "--data-dir=" + data,
+            "--storage-engine=" + engine,
+            "--listen-client-urls=" + ServerProcess.url(clientPort),
+            "--advertise-client-urls=" + ServerProcess.url(clientPort),
+            "--listen-peer-urls=" + ServerProcess.url(peerPort)));
+    return ServerProcess.run(command, Map.of(), clientPort)
+        .whenReady("ready to serve client requests");
+  }
+
+  private static void run(List<String> program, String... arguments) {
+    List<String> command = new ArrayList<>(program);
+    command.addAll(List.of(arguments));
+    try (ServerProcess process = ServerProcess.run(command, Map.of(), 0)) {
+      assertThat(process.awaitEnd()).as(process.output()).isZero();
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package io.mooring.it.security;
+
+import static io.mooring.auth.Accounts.NO_DEADLINE;
+import static io.mooring.auth.Accounts.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
+import io.mooring.api.testing.Covers;
+import io.mooring.auth.Accounts;
+import io.mooring.auth.LoginPool;
+import io.mooring.auth.PasswordHasher;
+import io.mooring.auth.SimpleTokens;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.read.HeaderWriter;
+import io.mooring.read.LeaseReader;
+import io.mooring.read.ReplyBudget;
+import io.mooring.read.ReplyBuffer;
+import io.mooring.service.AccessControl;
+import io.mooring.service.AuthService;
+import io.mooring.service.CallContext;
+import io.mooring.service.Credentials;
+import io.mooring.service.Proposer;
+import io.mooring.service.ServiceLimits;
+import io.mooring.service.ServiceStats;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.file.Path;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * 10,000 clients log in within a few hundred milliseconds on one event loop, as after a restart.
+ * Meanwhile a timer measures how long another request, such as the renewal of a lease, would wait
+ * for that loop.
+ */
+@Tag("alone")
+class LoginStormIT {
+
+  private static final int CLIENTS = 10_000;
+  private static final long TICK_NS = 1_000_000;
+  private static final int ARRIVALS_IN_TICK = 50;
+
+  /** Mostly 10 to 20 ms. A busy machine adds to that; one hash for each client takes minutes. */
+  private static final double LONGEST_DELAY_MS = 300;
+
+  private final Vertx vertx = Vertx.vertx(VertxLoop.options());
+  private final VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
+  private final AtomicLong longestDelayNs = new AtomicLong();
+
+  @Test
+  @Covers("X12")
+  void theEventLoopStaysFree(@TempDir Path directory) throws Exception {
+    LoginPool pool = LoginPool.of(Accounts::fatal);
+    PasswordHasher passwords = new PasswordHasher(pool, 10);
+    try (Accounts accounts = new Accounts(directory)) {
+      for (String user : new String[] {"a", "b", "c"}) {
+        accounts.add(user, await(passwords.hash(loop, NO_DEADLINE, user, "of " + user)));
+      }
+      SimpleTokens tokens =
+          new SimpleTokens(accounts.consensus, TimeUnit.MINUTES.toNanos(5), loop::nowNs);
+      accounts.consensus.sendTokensTo(tokens::issued);
+      AuthService service = service(accounts, passwords, tokens);
+
+      Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+      CountDownLatch open = new CountDownLatch(CLIENTS);
+      tick();
+      loop.execute(() -> arrive(service, CLIENTS, failures, open));
+      assertThat(open.await(60, TimeUnit.SECONDS)).isTrue();
+
+      assertThat(failures).isEmpty();
+      assertThat(tokens.size()).isEqualTo(CLIENTS);
+      assertThat(longestDelayNs.get() / 1e6).as("delay in ms").isLessThan(LONGEST_DELAY_MS);
+    } finally {
+      pool.close();
+      vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+    }
+  }
+
+  private void tick() {
+    long dueNs = loop.nowNs() + TICK_NS;
+    loop.timer(
+        TICK_NS,
+        () -> {
+          longestDelayNs.accumulateAndGet(loop.nowNs() - dueNs, Math::max);
+          tick();
+        });
+  }
+
+  /** Lets some clients log in, and the others later. */
+  private void arrive(
+      AuthService service, int clients, Queue<Throwable> failures, CountDownLatch open) {
+    for (int i = 0; i < ARRIVALS_IN_TICK; i++) {
+      String user = String.valueOf((char) ('a' + i % 3));
+      logIn(service, user).onFailure(failures::add).onComplete(done -> open.countDown());
+    }
+    if (clients > ARRIVALS_IN_TICK) {
+      loop.timer(TICK_NS, () -> arrive(service, clients - ARRIVALS_IN_TICK, failures, open));
+    }
+  }
+
+  private Future<Void> logIn(AuthService service, String user) {
+    return service
+        .authenticate(
+            new CallContext(loop, NO_DEADLINE, Credentials.NONE, false),
+            AuthenticateRequest.newBuilder().setName(user).setPassword("of " + user).build())
+        .onSuccess(ReplyBuffer::close)
+        .mapEmpty();
+  }
+
+  private AuthService service(Accounts accounts, PasswordHasher passwords, SimpleTokens tokens) {
+    AccessControl access =
+        new AccessControl(accounts.consensus, tokens, new LeaseReader(loop, task -> false));
+    Proposer proposer =
+        new Proposer(
+            accounts.consensus,
+            access,
+            new HeaderWriter(1, 1, () -> 1),
+            ServiceLimits.DEFAULT,
+            new ServiceStats(),
+            ReplyBudget.ofHeap());
+    return new AuthService(accounts.consensus, access, proposer, passwords, tokens);
+  }
+}

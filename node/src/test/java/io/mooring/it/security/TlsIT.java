@@ -1,0 +1,103 @@
+package io.mooring.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.api.testing.Covers;
+import io.mooring.cli.CertCommand;
+import io.mooring.it.ServerProcess;
+import io.mooring.testing.Etcdctl;
+import io.mooring.testing.Etcdctl.Printed;
+import io.mooring.testing.Tools;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code mooring cert}, a member with its certificates, and the real {@code etcdctl}. */
+class TlsIT {
+
+  @TempDir Path temp;
+
+  private final int clientPort = Tools.freePort();
+  private final int peerPort = Tools.freePort();
+
+  /** Runs the command inside this process, which is faster. */
+  private String cert(String... words) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    List<String> arguments = new ArrayList<>(List.of(words));
+    arguments.add("--dir=" + temp.resolve("certs"));
+    CertCommand.run(arguments, Instant.now(), new PrintStream(out, true, StandardCharsets.UTF_8));
+    return out.toString(StandardCharsets.UTF_8);
+  }
+
+  /** Returns the flags in the output of {@code mooring cert}. */
+  private static List<String> flags(String output, String begin) {
+    String text = output.substring(output.indexOf(begin));
+    return Stream.of(text.split("[\\s\\\\]+"))
+        .dropWhile(word -> !word.startsWith("--"))
+        .takeWhile(word -> !word.equals("Clients"))
+        .toList();
+  }
+
+  private Etcdctl etcdctl(String user) {
+    List<String> flags = new ArrayList<>(flags(cert("client", user), "etcdctl --cacert"));
+    flags.add("--endpoints=https://127.0.0.1:" + clientPort);
+    return new Etcdctl(flags.toArray(String[]::new));
+  }
+
+  @Test
+  @Covers({"X8", "X10"})
+  void etcdctlLogsInWithACertificate() throws Exception {
+    String made;
+    try (ServerProcess command =
+        ServerProcess.bare(
+            Map.of(), List.of("cert", "member", "m1=127.0.0.1", "--dir", temp + "/certs"))) {
+      assertThat(command.awaitEnd()).as(command.output()).isZero();
+      made = command.output();
+    }
+    assertThatThrownBy(() -> cert("member", "m2=a", "m1=127.0.0.1"))
+        .hasMessageContaining("m1 exists already");
+    assertThat(temp.resolve("certs/m2")).doesNotExist();
+    try (Stream<Path> files = Files.walk(temp.resolve("certs"))) {
+      for (Path file : files.toList()) {
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+            .endsWith("------");
+      }
+    }
+    List<String> flags = new ArrayList<>(flags(made, "--cert-file"));
+    String peerUrl = "https://127.0.0.1:" + peerPort;
+    String clientUrl = "https://127.0.0.1:" + clientPort;
+    flags.addAll(
+        List.of(
+            "--data-dir=" + temp.resolve("data"),
+            "--storage-engine=memory",
+            "--listen-client-urls=" + clientUrl,
+            "--advertise-client-urls=" + clientUrl,
+            "--listen-peer-urls=" + peerUrl,
+            "--initial-advertise-peer-urls=" + peerUrl));
+    try (ServerProcess server = ServerProcess.bare(Map.of(), flags)) {
+      server.whenReady("ready to serve client requests");
+      Etcdctl root = etcdctl("root");
+      assertThat(root.run("put", "k", "v").text()).isEqualTo("OK");
+      assertThat(root.run("member", "list").text()).contains(clientUrl, peerUrl);
+      assertThat(root.run("user", "add", "root", "--no-password").exitCode()).isZero();
+      assertThat(root.run("auth", "enable").text()).contains("Authentication Enabled");
+      assertThat(root.run("get", "k").lines()).containsExactly("k", "v");
+      Printed stranger = etcdctl("stranger").run("get", "k");
+      assertThat(stranger.exitCode()).isNotZero();
+      assertThat(stranger.text()).contains("permission denied");
+      Etcdctl plain = new Etcdctl("--endpoints=127.0.0.1:" + clientPort, "--command-timeout=1s");
+      assertThat(plain.run("get", "k").exitCode()).isNotZero();
+    }
+  }
+}

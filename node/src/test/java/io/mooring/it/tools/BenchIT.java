@@ -1,0 +1,148 @@
+package io.mooring.it.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.it.ServerProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs {@code mooring bench} with servers in processes of their own, as a user would. */
+class BenchIT {
+
+  @TempDir Path data;
+  @TempDir Path pages;
+
+  private ServerProcess bench(String... words) {
+    // A test run in the background of a shell ignores SIGINT, and so would its processes.
+    List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
+    command.addAll(ServerProcess.javaCommand());
+    // The last of several values counts.
+    command.add(command.indexOf("-jar"), "-Djava.io.tmpdir=" + data);
+    command.add("bench");
+    command.addAll(List.of(words));
+    command.addAll(
+        List.of("--engines=memory", "--data-dir=" + data, "--output=" + pages.resolve("a.html")));
+    return ServerProcess.run(command, Map.of(), 0);
+  }
+
+  private List<String> processesWithItsData() {
+    return ProcessHandle.allProcesses()
+        .flatMap(process -> process.info().commandLine().stream())
+        .filter(command -> command.contains(data.toString()))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "load generator alone, INT, 130",
+    "memory starts, TERM, 143",
+    "memory warms up, INT, 130",
+  })
+  void leavesNothingBehindWhenItIsEnded(String moment, String signal, int status)
+      throws IOException, InterruptedException {
+    try (ServerProcess bench = bench("watch", "--members=2", "--watchers=20")) {
+      bench.awaitOutput(moment);
+      new ProcessBuilder("kill", "-" + signal, Long.toString(bench.pid())).start().waitFor();
+      assertThat(bench.awaitEnd()).as(bench.output()).isEqualTo(status);
+      assertThat(bench.output()).contains("Interrupted.").endsWith("No report was written.\n");
+      if (moment.startsWith("memory")) {
+        assertThat(bench.output()).contains("memory: stopped, and its data deleted");
+      }
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+    assertThat(pages).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("long")
+  void killsAndRestartsMembersAndGoesOn() {
+    try (ServerProcess bench =
+        bench(
+            "cold",
+            "failover",
+            "catch-up",
+            "purge",
+            "get",
+            "--members=3",
+            "--keys=100",
+            "--clients=4",
+            "--behind=100",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1")) {
+      for (String step :
+          List.of("cold start 1 of 1", "failover 1 of 1", "catch-up 1 of 1", "purge 1 of 1")) {
+        bench.awaitOutput(step);
+      }
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("First ten seconds +[1-9]")
+          .containsPattern("Without writes +[1-9]")
+          .containsPattern("The compaction itself +[1-9]")
+          .containsPattern("Events to the watcher +[1-9]")
+          .doesNotContain("wrong answer");
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("long")
+  void drawsAGrowthCurve() throws IOException {
+    Path markdown = pages.resolve("a.md");
+    try (ServerProcess bench =
+        bench(
+            "range-10-counted",
+            "--keys=100,1000",
+            "--versions=2",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1",
+            "--markdown=" + markdown)) {
+      bench.awaitOutput("Report: ");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+    }
+    assertThat(markdown)
+        .content(StandardCharsets.UTF_8)
+        .contains("## range-10-counted by keys", "| 100 | ", "| 1,000 | ")
+        .doesNotContain("failed");
+    assertThat(Files.readString(pages.resolve("a.html"))).contains("data-metric=\"Throughput\"");
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void writesAPageAboutTheLeaderOfACluster() throws IOException {
+    try (ServerProcess bench =
+        bench(
+            "put",
+            "watch",
+            "--members=3",
+            "--to=leader",
+            "--keys=100",
+            "--clients=4",
+            "--watchers=20",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1")) {
+      bench.awaitOutput("watch 1 of 1");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output()).contains("Throughput", "Events delivered", "Report: file:");
+    }
+    assertThat(Files.readString(pages.resolve("a.html")))
+        .contains("20 watchers on 2 connections", "All clients send to the leader of 3 members.");
+    assertThat(pages.resolve("a.json")).isNotEmptyFile();
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+}

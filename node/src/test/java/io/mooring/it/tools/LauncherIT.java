@@ -1,0 +1,69 @@
+package io.mooring.it.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The launcher works with the user's options for the JVM, and with the user's locale. */
+class LauncherIT {
+
+  @TempDir Path temp;
+
+  @ParameterizedTest
+  @CsvSource({
+    "MOORING_JAVA_OPTS, -Xmx512m",
+    "MOORING_JAVA_OPTS, -Xms16m",
+    "MOORING_JAVA_OPTS, -XX:+UseLargePages",
+    "JDK_JAVA_OPTIONS, -XX:+UseG1GC",
+    "JAVA_TOOL_OPTIONS, -XX:+UseSerialGC"
+  })
+  void standardOutputHasOnlyWhatTheProgramPrints(String variable, String options) throws Exception {
+    Path out = temp.resolve("out");
+    Path err = temp.resolve("err");
+    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    ProcessBuilder builder =
+        new ProcessBuilder(launcher.toString(), "--version")
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put(variable, options);
+    Process process = builder.start();
+    try {
+      assertThat(process.waitFor(3, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      process.destroy();
+    }
+    assertThat(process.exitValue()).as(Files.readString(out) + Files.readString(err)).isZero();
+    assertThat(Files.readString(out)).startsWith("Mooring Version: ").doesNotContain("warning");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"LANG, ''", "LC_ALL, C"})
+  void aPathBeyondAsciiWorksWithoutALocale(String variable, String value) throws Exception {
+    assumeTrue(Files.isDirectory(Path.of("/usr/lib/locale/C.utf8")), "needs the locale C.UTF-8");
+    Path out = temp.resolve("out");
+    Path file = Files.writeString(temp.resolve("c.yml"), "data-dir: /srv/donn\u00e9es\n");
+    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    ProcessBuilder builder =
+        new ProcessBuilder(launcher.toString(), "config", "show", "--config-file=" + file)
+            .redirectOutput(out.toFile())
+            .redirectErrorStream(true);
+    builder.environment().keySet().removeIf(name -> name.matches("LANG|LC_.*"));
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put(variable, value);
+    Process process = builder.start();
+    try {
+      assertThat(process.waitFor(3, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      process.destroy();
+    }
+    assertThat(process.exitValue()).as(Files.readString(out)).isZero();
+    assertThat(Files.readString(out)).contains("/srv/donn\u00e9es");
+  }
+}

@@ -1,0 +1,32 @@
+package io.mooring.it.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.it.ServerProcess;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The launcher hides a training that fails; members would only start and warm up more slowly. */
+class StartTrainingIT {
+
+  @TempDir Path directory;
+
+  @Test
+  @Tag("long")
+  void logsAsAMemberDoesAndStartsItsClusterTwice() {
+    List<String> arguments = List.of("rehearse", directory.resolve("data").toString(), "1");
+    try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {
+      training.awaitOutput("ready to serve client requests");
+      training.awaitOutput("this is member m0");
+
+      assertThat(training.awaitEnd()).as(training.output()).isZero();
+      assertThat(training.output().lines())
+          .filteredOn(line -> line.contains("this is member m0"))
+          .hasSize(2);
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.mooring.member.datadir;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.api.testing.Covers;
+import io.mooring.base.StartException;
+import io.mooring.raft.core.EntryId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts after a crash at each step of an installation. */
+class EngineGenerationsTest {
+
+  private static final EntryId SNAPSHOT = new EntryId(700, 3);
+
+  @TempDir private Path root;
+  private EngineGenerations engines;
+
+  @BeforeEach
+  void create() throws IOException {
+    engines = new EngineGenerations(root);
+    Files.createDirectory(root.resolve("member"));
+    engines.create();
+    Files.writeString(engines.live().resolve("data"), "old");
+  }
+
+  @Test
+  @Covers({"R24", "F5"})
+  void incompleteSnapshotsAndEnginesAreDeleted() throws IOException {
+    Files.writeString(engines.prepareNext().resolve("data"), "half");
+    engines = new EngineGenerations(root);
+    engines.settle(EntryId.ZERO);
+    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-1");
+    assertThat(live()).isEqualTo("old");
+    assertThat(engines.liveBytes()).isEqualTo(3);
+  }
+
+  /** Otherwise the files of the engine could be missing after a power failure. */
+  @Test
+  @Covers("R24")
+  void theFilesOfAnEngineHaveDurableNamesBeforeItIsAnnounced() throws IOException {
+    Path install = root.resolve("member/INSTALL");
+    List<Path> synced = new ArrayList<>();
+    engines =
+        new EngineGenerations(
+            root,
+            directory -> {
+              assertThat(install).doesNotExist();
+              synced.add(directory);
+            });
+    load();
+    synced.clear();
+    engines.syncLive();
+    engines.announce(SNAPSHOT);
+    assertThat(synced)
+        .containsExactly(root.resolve("member/engine-1"), root.resolve("member/engine-2"));
+  }
+
+  @Test
+  @Covers({"R24", "F5"})
+  void anAnnouncedEngineIsDeletedWhenTheLogDoesNotBeginAfterIt() throws IOException {
+    load();
+    engines.announce(SNAPSHOT);
+    engines = new EngineGenerations(root);
+    engines.settle(new EntryId(500, 2));
+    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-1");
+    assertThat(live()).isEqualTo("old");
+  }
+
+  @Test
+  @Covers({"R24", "F5"})
+  void anAnnouncedEngineBecomesLiveWhenTheLogBeginsAfterIt() throws IOException {
+    load();
+    engines.announce(SNAPSHOT);
+    for (int start = 0; start < 2; start++) {
+      engines = new EngineGenerations(root);
+      engines.settle(SNAPSHOT);
+      assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-2");
+      assertThat(live()).isEqualTo("new");
+    }
+  }
+
+  @Test
+  @Covers({"R24", "F5"})
+  void anAdoptedEngineStaysLive() throws IOException {
+    load();
+    engines.announce(SNAPSHOT);
+    // A crash between the two steps of adopting: CURRENT is written, INSTALL still exists.
+    Path install = root.resolve("member/INSTALL");
+    byte[] announced = Files.readAllBytes(install);
+    engines.adopt();
+    Files.write(install, announced);
+    engines = new EngineGenerations(root);
+    engines.settle(SNAPSHOT);
+    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-2");
+    assertThat(live()).isEqualTo("new");
+  }
+
+  @Test
+  @Covers("F20")
+  void aMissingEngineThatTheLogNeedsIsRefused() throws IOException {
+    Path next = load();
+    engines.announce(SNAPSHOT);
+    engines.remove(next);
+    assertThatThrownBy(() -> new EngineGenerations(root).settle(SNAPSHOT))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining("engine-2 is missing");
+  }
+
+  @Test
+  void aNewEngineGetsTheHighestNumber() throws IOException {
+    load();
+    engines.announce(SNAPSHOT);
+    engines.adopt();
+    assertThat(engines.prepareNext().getFileName()).hasToString("engine-3");
+    assertThat(live()).isEqualTo("new");
+  }
+
+  private Path load() throws IOException {
+    Path next = engines.prepareNext();
+    Files.writeString(next.resolve("data"), "new");
+    return next;
+  }
+
+  private String live() throws IOException {
+    return Files.readString(engines.live().resolve("data"));
+  }
+
+  private List<String> entries() throws IOException {
+    try (Stream<Path> files = Files.list(root.resolve("member"))) {
+      return files.map(file -> file.getFileName().toString()).toList();
+    }
+  }
+}

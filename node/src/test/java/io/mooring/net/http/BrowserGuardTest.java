@@ -1,0 +1,135 @@
+package io.mooring.net.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.testing.Covers;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Requests with the headers that browsers send, written by hand. */
+class BrowserGuardTest {
+
+  private static final String HOST = "Host: kv.example:2379";
+
+  private final Vertx vertx = Vertx.vertx();
+  private int port;
+
+  @AfterEach
+  void stop() {
+    vertx.close().toCompletionStage().toCompletableFuture().join();
+  }
+
+  private void serve(Set<String> origins, Set<String> hosts) {
+    HttpServer server =
+        vertx
+            .createHttpServer()
+            .requestHandler(
+                new BrowserGuard(origins, hosts, request -> request.response().end("passed")));
+    port =
+        server.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().join().actualPort();
+  }
+
+  private String send(String method, String... headers) {
+    String head = method + " /v3/kv/put HTTP/1.1\r\n" + String.join("\r\n", headers);
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      socket.setSoTimeout(20_000);
+      socket
+          .getOutputStream()
+          .write((head + "\r\nConnection: close\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+          .toLowerCase(Locale.ROOT);
+    } catch (IOException e) {
+      throw new AssertionError(head, e);
+    }
+  }
+
+  @Test
+  @Covers("X16")
+  void pagesOfOtherSitesMayNotWrite() {
+    serve(Set.of(), Set.of("*"));
+    assertThat(send("POST", HOST, "Origin: https://evil.example"))
+        .startsWith("http/1.1 403 ")
+        .contains("\"code\":7", "pages of https://evil.example may not call this server")
+        .doesNotContain("access-control");
+    assertRefused("Origin: null");
+    assertRefused("Origin: http://kv.example");
+    assertRefused("Origin: https://kv.example:2379", "Sec-Fetch-Site: same-site");
+    assertRefused("Sec-Fetch-Site: cross-site");
+    // A WebSocket opens with GET, and the browser lets any page read it.
+    assertThat(send("GET", HOST, "Upgrade: websocket", "Origin: https://evil.example"))
+        .startsWith("http/1.1 403 ");
+  }
+
+  private void assertRefused(String... headers) {
+    String[] all = java.util.Arrays.copyOf(headers, headers.length + 1);
+    all[headers.length] = HOST;
+    assertThat(send("POST", all)).as(String.join(", ", headers)).startsWith("http/1.1 403 ");
+  }
+
+  @Test
+  void otherProgramsAndPagesOfTheServerPass() {
+    serve(Set.of(), Set.of("*"));
+    for (String[] headers :
+        new String[][] {
+          {HOST},
+          {HOST, "Origin: http://kv.example:2379"},
+          {HOST, "Origin: http://KV.example:2379"},
+          {"Host: kv.example", "Origin: https://kv.example"},
+          // A proxy in front of the server has replaced the host name.
+          {HOST, "Origin: https://console.example", "Sec-Fetch-Site: same-origin"},
+          {HOST, "Sec-Fetch-Site: none"}
+        }) {
+      assertThat(send("POST", headers)).as(String.join(", ", headers)).endsWith("passed");
+    }
+    // A link on another site opens a page such as /metrics.
+    assertThat(send("GET", HOST, "Sec-Fetch-Site: cross-site")).endsWith("passed");
+  }
+
+  @Test
+  void namedSitesMayCall() {
+    serve(Set.of("https://console.example:443", "http://localhost:3000"), Set.of("*"));
+    assertThat(send("POST", HOST, "Origin: https://console.example"))
+        .endsWith("passed")
+        .contains(
+            "access-control-allow-origin: https://console.example\r\n",
+            "access-control-allow-headers: accept, content-type, authorization\r\n",
+            "access-control-allow-methods: post, get, options, put, delete\r\n",
+            "vary: origin\r\n");
+    assertThat(send("OPTIONS", HOST, "Origin: http://localhost:3000"))
+        .startsWith("http/1.1 200 ")
+        .contains("access-control-allow-origin: http://localhost:3000\r\n")
+        .doesNotContain("passed");
+    assertThat(send("OPTIONS", HOST, "Origin: https://evil.example"))
+        .startsWith("http/1.1 200 ")
+        .doesNotContain("access-control");
+    assertRefused("Origin: https://evil.example");
+  }
+
+  @Test
+  void aStarAllowsAllSites() {
+    serve(Set.of("*"), Set.of("*"));
+    assertThat(send("POST", HOST, "Origin: https://any.example", "Sec-Fetch-Site: cross-site"))
+        .endsWith("passed")
+        .contains("access-control-allow-origin: *\r\n");
+  }
+
+  @Test
+  @Covers("X16")
+  void unknownHostNamesAreRefused() {
+    serve(Set.of("*"), Set.of("kv.example", "::1"));
+    assertThat(send("POST", HOST)).endsWith("passed");
+    assertThat(send("POST", "Host: kv.example")).endsWith("passed");
+    assertThat(send("POST", "Host: [::1]:2379")).endsWith("passed");
+    assertThat(send("POST", "Host: evil.example:2379"))
+        .startsWith("http/1.1 421 ")
+        .contains("\"evil.example\"", "--host-whitelist");
+    assertThat(send("GET", "Host: kv.example.evil")).startsWith("http/1.1 421 ");
+  }
+}

@@ -1,0 +1,140 @@
+package io.mooring.net.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.WatchRequest;
+import io.mooring.api.etcdserverpb.WatchResponse;
+import io.mooring.net.grpc.RequestBudget;
+import io.mooring.net.http.ClientConnections.Reason;
+import io.mooring.peer.FreezableProxy;
+import io.mooring.read.ReplyBuffer;
+import io.vertx.core.Future;
+import java.net.URI;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Pings find clients that have vanished, and clients that ping too often are disconnected. */
+class KeepaliveTest {
+
+  private static final String PUT = "/etcdserverpb.KV/Put";
+  private static final String WATCH = "/etcdserverpb.Watch/Watch";
+
+  private final CountDownLatch watching = new CountDownLatch(1);
+  private final CountDownLatch watchClosed = new CountDownLatch(1);
+
+  @SuppressWarnings("NullAway.Init") // set by start
+  private WireFixture wire;
+
+  private void start(ClientConnections.Settings settings) throws Exception {
+    wire =
+        new WireFixture(
+            1,
+            (routes, loop) ->
+                routes
+                    .unary(
+                        PUT,
+                        PutRequest.parser(),
+                        (context, put) ->
+                            Future.succeededFuture(
+                                ReplyBuffer.of(PutResponse.getDefaultInstance())))
+                    .bidi(
+                        WATCH,
+                        WatchRequest.parser(),
+                        (context, replies) -> {
+                          replies.onClose(watchClosed::countDown);
+                          return request -> watching.countDown();
+                        }),
+            (vertx, loop) -> request -> request.response().end(),
+            new RequestBudget(1_000, 1_000, 1),
+            settings);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    wire.close();
+  }
+
+  private void put() {
+    wire.call(PUT, PutRequest.getDefaultInstance(), PutResponse.getDefaultInstance());
+  }
+
+  private void watch(ManagedChannel channel) throws InterruptedException {
+    ClientCalls.asyncBidiStreamingCall(
+            channel.newCall(
+                WireFixture.method(
+                    MethodType.BIDI_STREAMING,
+                    WATCH,
+                    WatchRequest.getDefaultInstance(),
+                    WatchResponse.getDefaultInstance()),
+                CallOptions.DEFAULT),
+            new Ignoring())
+        .onNext(WatchRequest.getDefaultInstance());
+    assertThat(watching.await(10, TimeUnit.SECONDS)).isTrue();
+  }
+
+  private static final class Ignoring implements StreamObserver<WatchResponse> {
+    @Override
+    public void onNext(WatchResponse value) {}
+
+    @Override
+    public void onError(Throwable t) {}
+
+    @Override
+    public void onCompleted() {}
+  }
+
+  @Test
+  void aVanishedClientIsFound() throws Exception {
+    start(
+        new ClientConnections.Settings(
+            10, 100, 0, TimeUnit.SECONDS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(500)));
+    put(); // this client then rests, and answers the pings
+    FreezableProxy proxy =
+        new FreezableProxy(wire.vertx(), URI.create("http://127.0.0.1:" + wire.port()));
+    ManagedChannel vanishing =
+        NettyChannelBuilder.forAddress("127.0.0.1", proxy.url().getPort()).usePlaintext().build();
+    try {
+      watch(vanishing);
+      proxy.freeze();
+      assertThat(watchClosed.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.VANISHED, 1L));
+    } finally {
+      vanishing.shutdownNow();
+    }
+  }
+
+  /** grpc-java pings every 10 s at the most, so this takes a while. */
+  @ParameterizedTest
+  @ValueSource(ints = {5, 60})
+  @Tag("long")
+  void clientsMayPingAsOftenAsTheSettingsAllow(int minSeconds) throws Exception {
+    boolean allowed = minSeconds < 10;
+    start(new ClientConnections.Settings(10, 100, TimeUnit.SECONDS.toNanos(minSeconds), 0, 0));
+    ManagedChannel pinging =
+        NettyChannelBuilder.forAddress("127.0.0.1", wire.port())
+            .usePlaintext()
+            .keepAliveTime(10, TimeUnit.SECONDS)
+            .build();
+    try {
+      watch(pinging);
+      assertThat(watchClosed.await(55, TimeUnit.SECONDS)).isEqualTo(!allowed);
+      assertThat(wire.endedConnections()).isEqualTo(allowed ? Map.of() : Map.of(Reason.PINGS, 1L));
+    } finally {
+      pinging.shutdownNow();
+    }
+  }
+}

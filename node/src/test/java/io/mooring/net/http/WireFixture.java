@@ -1,0 +1,175 @@
+package io.mooring.net.http;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.lite.ProtoLiteUtils;
+import io.grpc.stub.ClientCalls;
+import io.mooring.eventloop.Loop;
+import io.mooring.net.gateway.JsonGateway;
+import io.mooring.net.grpc.GrpcHandler;
+import io.mooring.net.grpc.GrpcRoutes;
+import io.mooring.net.grpc.GrpcStats;
+import io.mooring.net.grpc.LeaderGate;
+import io.mooring.net.grpc.LearnerGuard;
+import io.mooring.net.grpc.RequestBudget;
+import io.mooring.net.tls.HandshakeLimit;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.transport.Transport;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+
+/**
+ * A listening server with routes that the test chooses, for gRPC and for the JSON gateway, and a
+ * grpc-java channel to it.
+ */
+public final class WireFixture implements AutoCloseable {
+
+  /** Whether the member is a learner. */
+  public volatile boolean learner;
+
+  public static final int MAX_MESSAGE_BYTES = 2 << 20;
+
+  private static final long ELECTION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Vertx vertx;
+  private final GrpcStats stats = new GrpcStats();
+  private final ClientConnections connections;
+  private final ClientServer server;
+  private final ManagedChannel channel;
+  private volatile long leaderlessNs;
+
+  public WireFixture(BiConsumer<GrpcRoutes, Loop> routesOf) throws Exception {
+    this(2, routesOf, (vertx, loop) -> request -> request.response().setStatusCode(404).end());
+  }
+
+  public WireFixture(
+      int loops,
+      BiConsumer<GrpcRoutes, Loop> routesOf,
+      BiFunction<Vertx, Loop, Handler<HttpServerRequest>> httpOf)
+      throws Exception {
+    this(
+        loops,
+        routesOf,
+        httpOf,
+        new RequestBudget(MAX_MESSAGE_BYTES, 64 << 20, 1_000),
+        ClientConnections.Settings.DEFAULT);
+  }
+
+  public WireFixture(
+      int loops,
+      BiConsumer<GrpcRoutes, Loop> routesOf,
+      BiFunction<Vertx, Loop, Handler<HttpServerRequest>> httpOf,
+      RequestBudget requests,
+      ClientConnections.Settings settings)
+      throws Exception {
+    connections = new ClientConnections(settings);
+    TlsOnPlaintextDetector detector =
+        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors());
+    vertx = Vertx.builder().withTransport(detector.over(Transport.NIO)).build();
+    server =
+        ClientServer.start(
+                vertx,
+                List.of(ClientListener.of("127.0.0.1", 0)),
+                loops,
+                connections,
+                loop -> {
+                  GrpcRoutes routes = new GrpcRoutes(new LearnerGuard(() -> learner));
+                  routesOf.accept(routes, loop);
+                  GrpcHandler handler =
+                      new GrpcHandler(
+                          loop,
+                          requests,
+                          routes,
+                          stats,
+                          new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS));
+                  return new ClientHandlers(
+                      handler,
+                      new JsonGateway(handler.calls(), () -> false, httpOf.apply(vertx, loop)));
+                })
+            .toCompletionStage()
+            .toCompletableFuture()
+            .get(10, TimeUnit.SECONDS);
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", port()).usePlaintext().build();
+  }
+
+  public int port() {
+    return server.ports().get(0);
+  }
+
+  public ManagedChannel channel() {
+    return channel;
+  }
+
+  public Vertx vertx() {
+    return vertx;
+  }
+
+  /** Open calls, and some that have just ended. */
+  public int openStreams() {
+    return connections.streams();
+  }
+
+  /** Returns how many connections the server has ended for each reason, without zeros. */
+  public Map<ClientConnections.Reason, Long> endedConnections() {
+    Map<ClientConnections.Reason, Long> ended = new EnumMap<>(ClientConnections.Reason.class);
+    connections.forEachReason(
+        (reason, count) -> {
+          if (count > 0) {
+            ended.put(reason, count);
+          }
+        });
+    return ended;
+  }
+
+  public GrpcStats stats() {
+    return stats;
+  }
+
+  public void hasLeader(boolean value) {
+    leaderlessNs = value ? 0 : ELECTION_TIMEOUT_NS;
+  }
+
+  /** The leader has just been lost. Time stands still until {@link #hasLeader} decides. */
+  public void beginElection() {
+    leaderlessNs = 1;
+  }
+
+  /** Returns the descriptor of an RPC for grpc-java. */
+  public static <Q extends MessageLite, R extends MessageLite> MethodDescriptor<Q, R> method(
+      MethodDescriptor.MethodType type, String path, Q request, R reply) {
+    return MethodDescriptor.<Q, R>newBuilder()
+        .setType(type)
+        .setFullMethodName(path.substring(1))
+        .setRequestMarshaller(ProtoLiteUtils.marshaller(request))
+        .setResponseMarshaller(ProtoLiteUtils.marshaller(reply))
+        .build();
+  }
+
+  /** Calls a unary method and waits. */
+  public <Q extends MessageLite, R extends MessageLite> R call(String path, Q request, R reply) {
+    return call(path, request, reply, CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS));
+  }
+
+  /** Calls a unary method and waits. */
+  public <Q extends MessageLite, R extends MessageLite> R call(
+      String path, Q request, R reply, CallOptions options) {
+    return ClientCalls.blockingUnaryCall(
+        channel, method(MethodDescriptor.MethodType.UNARY, path, request, reply), options, request);
+  }
+
+  @Override
+  public void close() throws Exception {
+    channel.shutdownNow();
+    server.stop().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+    vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,507 @@
+package io.mooring.net.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.mooring.api.testing.Covers;
+import io.mooring.base.Check;
+import io.mooring.net.tls.CertificateAuthority.Use;
+import io.mooring.net.tls.TlsConfig.KeyFiles;
+import io.mooring.net.tls.TlsConfig.Protocols;
+import io.mooring.net.tls.TlsConfig.SelfSigned;
+import io.mooring.net.tls.TlsConfig.Trust;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServerOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringWriter;
+import java.math.BigInteger;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.interfaces.ECPrivateKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLSocket;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.X509v2CRLBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.openssl.PKCS8Generator;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
+import org.bouncycastle.openssl.jcajce.JceOpenSSLPKCS8EncryptorBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Real handshakes between Java's TLS client and a listener of Vert.x. */
+class TlsTest {
+
+  private static final int LIMIT_MS = 20_000;
+  private static final Trust ANYBODY = new Trust(null, null, List.of(), List.of(), false);
+
+  @TempDir Path directory;
+
+  private final Vertx vertx = Vertx.vertx();
+  private Instant now = Instant.now();
+
+  @AfterEach
+  void stop() throws Exception {
+    await(vertx.close());
+  }
+
+  private static <T> T await(Future<T> future) throws Exception {
+    return future.toCompletionStage().toCompletableFuture().get(LIMIT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private PemFile file(String flag, String name) {
+    return new PemFile(flag, directory.resolve(name));
+  }
+
+  private Tls tls(Trust trust, Protocols protocols) {
+    KeyFiles listener = new KeyFiles(file("cert-file", "a.crt"), file("key-file", "a.key"));
+    return new Tls(new TlsConfig(listener, null, null, trust, protocols), () -> now);
+  }
+
+  private Tls tls(Trust trust) {
+    return tls(trust, TlsConfig.NONE.protocols());
+  }
+
+  /** A listener for clients with certificates of the authority in {@code ca.crt}. */
+  private Trust clients(List<String> names, List<String> hosts, boolean userNames) {
+    return new Trust(file("trusted-ca-file", "ca.crt"), null, names, hosts, userNames);
+  }
+
+  /** Starts a listener that answers with the user of the connection. */
+  private int listen(Tls tls) throws Exception {
+    return await(
+            vertx
+                .createHttpServer(tls.secure(new HttpServerOptions()))
+                .connectionHandler(tls::accepted)
+                .requestHandler(
+                    request ->
+                        request
+                            .response()
+                            .end("user " + CertificateUser.of(request.connection()) + ";"))
+                .listen(0, "127.0.0.1"))
+        .actualPort();
+  }
+
+  private static SSLSocket connect(SSLContext client, int port, String... protocols)
+      throws IOException {
+    SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket("127.0.0.1", port);
+    socket.setSoTimeout(LIMIT_MS);
+    if (protocols.length > 0) {
+      socket.setEnabledProtocols(protocols);
+    }
+    return socket;
+  }
+
+  /** Sends a request and returns the user that the server has seen. */
+  private static String ask(Socket socket) throws IOException {
+    socket
+        .getOutputStream()
+        .write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+    StringBuilder answer = new StringBuilder();
+    InputStream in = socket.getInputStream();
+    while (answer.indexOf(";") < 0) {
+      int next = in.read();
+      if (next < 0) {
+        throw new IOException("closed after: " + answer);
+      }
+      answer.append((char) next);
+    }
+    return answer.substring(answer.indexOf("user ") + 5, answer.indexOf(";"));
+  }
+
+  private static String ask(SSLContext client, int port, String... protocols) throws IOException {
+    try (SSLSocket socket = connect(client, port, protocols)) {
+      return ask(socket);
+    }
+  }
+
+  private static void assertRefused(SSLContext client, int port, String... protocols) {
+    assertThatThrownBy(() -> ask(client, port, protocols)).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  @Covers({"X8", "X9"})
+  void onlyCertificatesOfTheTrustedAuthorityAreAccepted() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    TestAuthority other = new TestAuthority(directory, "two");
+    authority.write("ca.crt");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    int port = listen(tls(clients(List.of(), List.of(), false)));
+    assertThat(ask(authority.client(authority.issue("root", Use.CLIENT)), port)).isEqualTo("null");
+    assertRefused(authority.client(), port);
+    assertRefused(authority.client(other.issue("root", Use.CLIENT)), port);
+    assertRefused(authority.client(authority.issue("root", Use.SERVER)), port);
+    assertRefused(other.client(authority.issue("root", Use.CLIENT)), port);
+  }
+
+  @Test
+  @Covers("X8")
+  void aSingleCommonNameIsTheUserIfCertificatesLogIn() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("ca.crt");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    int port = listen(tls(clients(List.of(), List.of(), true)));
+    assertThat(ask(authority.client(authority.issue("ro, ot", Use.CLIENT)), port))
+        .isEqualTo("ro, ot");
+    assertThat(ask(authority.client(authority.issue("", Use.CLIENT)), port)).isEqualTo("null");
+  }
+
+  @Test
+  @Covers("X8")
+  void severalCommonNamesAreNoUser() throws Exception {
+    KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
+    X509CertificateHolder certificate =
+        new JcaX509v3CertificateBuilder(
+                new X500Name("CN=one"),
+                BigInteger.ONE,
+                Date.from(now),
+                Date.from(now),
+                new X500Name("CN=root,O=x,CN=alice"),
+                pair.getPublic())
+            .build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()));
+    assertThat(
+            SubjectNames.commonName(new JcaX509CertificateConverter().getCertificate(certificate)))
+        .isNull();
+  }
+
+  @Test
+  @Covers("X9")
+  void allowedNamesAndHostsAreChecked() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("ca.crt");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    SSLContext peer = authority.client(authority.issue("m1", Use.PEER));
+    assertThat(ask(peer, listen(tls(clients(List.of("m0", "m1"), List.of(), false)))))
+        .isEqualTo("null");
+    assertRefused(peer, listen(tls(clients(List.of("m2"), List.of(), false))));
+    assertThat(ask(peer, listen(tls(clients(List.of(), List.of("x", "127.0.0.1"), false)))))
+        .isEqualTo("null");
+    assertRefused(peer, listen(tls(clients(List.of(), List.of("m1", "10.0.0.1"), false))));
+  }
+
+  @Test
+  void hostNamesAreComparedLikeThoseOfServers() {
+    CertificateAuthority authority = CertificateAuthority.create("one", now, Duration.ofDays(1));
+    CertifiedKey key =
+        authority.issue(
+            "cn", List.of("*.example.com", "a.test", "::1"), Use.PEER, now, Duration.ofDays(1));
+    assertThat(List.of("b.example.com", "B.Example.COM", "a.test", "0:0:0:0:0:0:0:1"))
+        .allMatch(host -> SubjectNames.isFor(key.certificate(), host));
+    assertThat(List.of("example.com", "b.c.example.com", "cn", "b.test", "::2", ".example.com"))
+        .noneMatch(host -> SubjectNames.isFor(key.certificate(), host));
+  }
+
+  @Test
+  @Covers("X10")
+  void thereAreOnlyStrongSuitesAndNoPlainText() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    Tls tls = tls(ANYBODY);
+    assertThat(tls.secure(new HttpServerOptions()).getSslHandshakeTimeout()).isEqualTo(10);
+    int port = listen(tls);
+    SSLContext client = authority.client();
+    try (SSLSocket weak = connect(client, port, "TLSv1.2")) {
+      weak.setEnabledCipherSuites(new String[] {"TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"});
+      assertThatThrownBy(() -> ask(weak)).isInstanceOf(IOException.class);
+    }
+    try (Socket plain = new Socket("127.0.0.1", port)) {
+      plain.setSoTimeout(LIMIT_MS);
+      assertThatThrownBy(() -> ask(plain)).isInstanceOf(IOException.class);
+    }
+    assertThat(ask(client, port, "TLSv1.2")).isEqualTo("null");
+    try (SSLSocket strong = connect(client, port)) {
+      assertThat(ask(strong)).isEqualTo("null");
+      assertThat(strong.getSession().getCipherSuite()).isEqualTo("TLS_AES_128_GCM_SHA256");
+    }
+    Protocols newest = new Protocols(List.of("TLSv1.3"), Protocols.SUITES_OF_TLS13);
+    int strict = listen(tls(ANYBODY, newest));
+    assertRefused(client, strict, "TLSv1.2");
+    assertThat(ask(client, strict)).isEqualTo("null");
+  }
+
+  @Test
+  void newCertificatesAreTakenUpOnceTheyFitTogether() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("a", authority.issue("old", Use.SERVER));
+    Tls tls = tls(ANYBODY);
+    int port = listen(tls);
+    SSLContext client = authority.client();
+    try (SSLSocket open = connect(client, port)) {
+      assertThat(ask(open)).isEqualTo("null");
+      assertThat(subject(client, port)).isEqualTo("CN=old");
+
+      CertifiedKey next = authority.issue("new", Use.SERVER);
+      TestAuthority.write(directory.resolve("a.crt"), CertifiedKey.pem(next.certificate()));
+      tls.refresh();
+      tls.refresh();
+      assertThat(subject(client, port)).isEqualTo("CN=old");
+
+      authority.write("a", next);
+      tls.refresh();
+      assertThat(subject(client, port)).isEqualTo("CN=new");
+      assertThat(ask(open)).as("an open connection").isEqualTo("null");
+    }
+    Files.delete(directory.resolve("a.key"));
+    tls.refresh();
+    assertThat(subject(client, port)).isEqualTo("CN=new");
+  }
+
+  /** Uses a new session, since a resumed one shows the certificate with which it began. */
+  private static String subject(SSLContext client, int port) throws IOException {
+    client.getClientSessionContext().setSessionCacheSize(1);
+    try (SSLSocket socket = connect(client, port)) {
+      ask(socket);
+      socket.getSession().invalidate();
+      return socket.getSession().getPeerPrincipal().toString();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  @Covers("X8")
+  void aNewAuthorityAndRevocationsCountForResumedSessions(String protocol) throws Exception {
+    TestAuthority old = new TestAuthority(directory, "old");
+    TestAuthority next = new TestAuthority(directory, "new");
+    old.write("a", old.issue("server", Use.SERVER));
+    old.write("ca.crt");
+    CertifiedKey revoked = old.issue("revoked", Use.CLIENT);
+    writeRevocations(List.of());
+    Trust trust =
+        new Trust(
+            file("trusted-ca-file", "ca.crt"),
+            file("client-crl-file", "crl.pem"),
+            List.of(),
+            List.of(),
+            true);
+    Tls tls = tls(trust);
+    int port = listen(tls);
+    SSLContext first = old.client(old.issue("first", Use.CLIENT));
+    SSLContext second = old.client(revoked);
+    for (int i = 0; i < 2; i++) {
+      assertThat(ask(first, port, protocol)).isEqualTo("first");
+      assertThat(ask(second, port, protocol)).isEqualTo("revoked");
+    }
+
+    writeRevocations(List.of(revoked.certificate().getSerialNumber()));
+    tls.refresh();
+    assertRefused(second, port, protocol);
+    assertThat(ask(first, port, protocol)).isEqualTo("first");
+
+    next.write("ca.crt");
+    tls.refresh();
+    assertRefused(first, port, protocol);
+    assertThat(ask(old.client(next.issue("third", Use.CLIENT)), port, protocol)).isEqualTo("third");
+  }
+
+  /** Writes a list of the authority "old". */
+  private void writeRevocations(List<BigInteger> serialNumbers) throws Exception {
+    X509v2CRLBuilder list = new X509v2CRLBuilder(new X500Name("CN=old"), Date.from(now));
+    serialNumbers.forEach(number -> list.addCRLEntry(number, Date.from(now), 0));
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+    PrivateKey any = generator.generateKeyPair().getPrivate();
+    TestAuthority.write(
+        directory.resolve("crl.pem"),
+        pem(list.build(new JcaContentSignerBuilder("SHA256withECDSA").build(any))));
+  }
+
+  private static String pem(Object object) throws IOException {
+    StringWriter text = new StringWriter();
+    try (JcaPEMWriter writer = new JcaPEMWriter(text)) {
+      writer.writeObject(object);
+    }
+    return text.toString();
+  }
+
+  @Test
+  void keysAreReadInTheFormsOfOpenssl() throws Exception {
+    PrivateKey rsa = KeyPairGenerator.getInstance("RSA").generateKeyPair().getPrivate();
+    assertThat(key("RSA PRIVATE KEY", pem(rsa))).isEqualTo(rsa);
+    PrivateKey ec = KeyPairGenerator.getInstance("EC").generateKeyPair().getPrivate();
+    assertThat(key("PRIVATE KEY", pem(new JcaPKCS8Generator(ec, null)))).isEqualTo(ec);
+    BigInteger secret = ((ECPrivateKey) ec).getS();
+    byte[] sec1 =
+        new org.bouncycastle.asn1.sec.ECPrivateKey(256, secret, SECObjectIdentifiers.secp256r1)
+            .getEncoded();
+    PrivateKey read = key("EC PRIVATE KEY", pem(new PemObject("EC PRIVATE KEY", sec1)));
+    assertThat(((ECPrivateKey) read).getS()).isEqualTo(secret);
+  }
+
+  @Test
+  void theFirstKeyCountsWhateverIsAroundItAndWhateverItsTypeSays() throws Exception {
+    PrivateKey rsa = CertificateDraft.generate("RSA").getPrivate();
+    String others =
+        CertifiedKey.pem("DH PARAMETERS", new byte[] {1})
+            + CertifiedKey.pem("CERTIFICATE", new byte[] {2})
+            + "-----BEGIN NOTE-----\nnot * Base64\n-----END NOTE-----\n"
+            + "-----BEGIN CUT-----\n";
+    assertThat(key("RSA PRIVATE KEY", (others + pem(rsa)).replace("\n", " \r\n"))).isEqualTo(rsa);
+    assertThat(key("PRIVATE KEY", pem(rsa).replace("RSA PRIVATE", "PRIVATE"))).isEqualTo(rsa);
+    for (String algorithm : List.of("RSA", "EC", "Ed25519")) {
+      PrivateKey key = CertificateDraft.generate(algorithm).getPrivate();
+      String type = algorithm.toUpperCase(Locale.ROOT) + " PRIVATE KEY";
+      assertThat(key(type, CertifiedKey.pem(type, key.getEncoded()))).isEqualTo(key);
+    }
+  }
+
+  private PrivateKey key(String type, String text) {
+    assertThat(text).contains("BEGIN " + type + "-");
+    PemFile file =
+        new PemFile("key-file", TestAuthority.write(directory.resolve("key"), "A key:\n" + text));
+    return file.privateKey(Map.of(file, file.read()));
+  }
+
+  @Test
+  @Covers("B70")
+  void filesThatCannotBeUsedAreRefusedWithSettingAndRule() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    CertifiedKey good = authority.issue("server", Use.SERVER);
+    authority.write("a", good);
+    authority.write("ca.crt");
+    writeRevocations(List.of());
+    tls(everything());
+    Path certificate = directory.resolve("a.crt");
+    Path key = directory.resolve("a.key");
+
+    for (String file : List.of("a.crt", "a.key", "ca.crt", "crl.pem")) {
+      Path away = Files.move(directory.resolve(file), directory.resolve("away"));
+      assertRefused(file, "no such file");
+      Files.createDirectory(directory.resolve(file));
+      assertRefused(file, "cannot be read");
+      Files.delete(directory.resolve(file));
+      TestAuthority.write(directory.resolve(file), "nothing");
+      assertRefused(file, file.equals("crl.pem") ? "list of revoked" : "has no ");
+      Files.move(away, directory.resolve(file), StandardCopyOption.REPLACE_EXISTING);
+    }
+    String text = Files.readString(certificate);
+    TestAuthority.write(certificate, text.replace("MII", "MIJ"));
+    assertRefused("a.crt", "has a malformed certificate");
+
+    authority.write("a", authority.issue("server", Use.SERVER));
+    TestAuthority.write(certificate, text);
+    assertRefused("a.key", "is not the key of " + certificate);
+    JceOpenSSLPKCS8EncryptorBuilder password =
+        new JceOpenSSLPKCS8EncryptorBuilder(PKCS8Generator.AES_256_CBC)
+            .setProvider(new BouncyCastleProvider())
+            .setPassword("secret".toCharArray());
+    TestAuthority.write(key, pem(new JcaPKCS8Generator(good.key(), password.build())));
+    assertRefused("a.key", "is encrypted");
+  }
+
+  @Test
+  @Covers("B70")
+  void certificatesThatAreNotValidAreWarnedOfAndNeverReplaceValidOnes() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("ca.crt");
+    authority.write("a", authority.issue("server", Use.SERVER, now.minus(Duration.ofDays(31))));
+    Tls tls = tls(clients(List.of(), List.of(), false));
+    assertThat(tls.validityWarnings())
+        .singleElement()
+        .asString()
+        .startsWith("cert-file: " + directory.resolve("a.crt") + " has expired at ");
+    int port = listen(tls);
+    SSLContext client = authority.client(authority.issue("root", Use.CLIENT));
+    assertThatThrownBy(() -> ask(client, port)).hasMessageContaining("has expired at ");
+
+    authority.write("a", authority.issue("valid", Use.SERVER));
+    tls.refresh();
+    assertThat(tls.validityWarnings()).isEmpty();
+    authority.write("a", authority.issue("early", Use.SERVER, now.plus(Duration.ofDays(1))));
+    tls.refresh();
+    assertThat(subject(client, port)).isEqualTo("CN=valid");
+    assertThat(tls(ANYBODY).validityWarnings().toString()).contains("is not valid before ");
+
+    now = now.plus(Duration.ofDays(31));
+    assertThat(tls.validityWarnings()).anyMatch(line -> line.startsWith("trusted-ca-file: "));
+  }
+
+  private static final Map<String, String> FLAGS =
+      Map.of(
+          "a.crt", "cert-file",
+          "a.key", "key-file",
+          "ca.crt", "trusted-ca-file",
+          "crl.pem", "client-crl-file");
+
+  private Trust everything() {
+    return new Trust(
+        file("trusted-ca-file", "ca.crt"),
+        file("client-crl-file", "crl.pem"),
+        List.of(),
+        List.of(),
+        false);
+  }
+
+  private void assertRefused(String file, String rule) {
+    TlsException refusal = catchThrowableOfType(TlsException.class, () -> tls(everything()));
+    assertThat(refusal).as(rule).isNotNull();
+    assertThat(refusal.setting()).isEqualTo(FLAGS.get(file));
+    assertThat(refusal.value()).isEqualTo(directory.resolve(file).toString());
+    assertThat(refusal.rule()).contains(rule).doesNotContain("\n");
+  }
+
+  @Test
+  void aSelfSignedCertificateIsKeptUntilItExpires() throws Exception {
+    Path fixtures = directory.resolve("fixtures/client");
+    TlsConfig config =
+        new TlsConfig(
+            null,
+            new SelfSigned(fixtures, List.of("127.0.0.1", "m1"), 1),
+            null,
+            ANYBODY,
+            TlsConfig.NONE.protocols());
+    Instant firstEnd = startAndExpiry(config);
+    assertThat(firstEnd).isBetween(now.plus(Duration.ofDays(364)), now.plus(Duration.ofDays(366)));
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(fixtures)))
+        .isEqualTo("rwx------");
+    now = now.plus(Duration.ofDays(300));
+    assertThat(startAndExpiry(config)).isEqualTo(firstEnd);
+    now = now.plus(Duration.ofDays(100));
+    assertThat(startAndExpiry(config)).isAfter(now);
+  }
+
+  private Instant startAndExpiry(TlsConfig config) throws IOException {
+    try (Tls tls = new Tls(config, () -> now)) {
+      tls.start((where, cause) -> {});
+      return Check.present(tls.expiry(), "no certificate");
+    }
+  }
+
+  @Test
+  void theReasonOfAFailedHandshakeIsTheInnermostOne() {
+    SSLException alert = new SSLHandshakeException("Received fatal alert: certificate_unknown");
+    SSLException wrapper = new SSLHandshakeException("Failed to create SSL connection");
+    wrapper.initCause(alert);
+    assertThat(Tls.reason(wrapper)).startsWith("remote error: tls: bad certificate");
+    SSLException other = new SSLHandshakeException("Failed to create SSL connection");
+    other.initCause(new SSLException("no cipher suites in common"));
+    assertThat(Tls.reason(other)).isEqualTo("no cipher suites in common");
+  }
+}

@@ -1,0 +1,94 @@
+package io.mooring.testing;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Assumptions;
+
+/** Finds external programs that some tests need, and free ports. */
+public final class Tools {
+
+  private static final int FIRST_PORT = 23_000;
+
+  /** The ports of one test JVM, which no other test JVM uses at the same time. */
+  private static final int PORTS = 750;
+
+  private static final int RANGES = 12;
+
+  /** Listens on the first port of this JVM's range until the JVM ends, so that others avoid it. */
+  private static final ServerSocket RANGE = claimRange();
+
+  private static final AtomicInteger NEXT_PORT = new AtomicInteger();
+
+  private Tools() {}
+
+  private static ServerSocket claimRange() {
+    for (int i = 0; i < RANGES; i++) {
+      try {
+        return new ServerSocket(FIRST_PORT + i * PORTS, 1, InetAddress.getLoopbackAddress());
+      } catch (IOException e) {
+        // Another test JVM has this range; try the next one.
+      }
+    }
+    throw new IllegalStateException("all ranges of ports are in use, from " + FIRST_PORT + " on");
+  }
+
+  /**
+   * Returns the path of a program. If the program is missing, skips the test and names the program.
+   */
+  public static Path need(String program, String debianPackage) {
+    String path = System.getenv().getOrDefault("PATH", "");
+    for (String directory : path.split(":", -1)) {
+      Path file = Path.of(directory, program);
+      if (!directory.isEmpty() && Files.isExecutable(file)) {
+        return file;
+      }
+    }
+    Assumptions.abort(
+        "SKIPPED " + program + " is not installed (Debian package " + debianPackage + ")");
+    throw new IllegalStateException("aborted");
+  }
+
+  /** Compiles C source to a shared library in a directory. Skips the test without a compiler. */
+  public static Path compileLibrary(Path directory, String name, String text)
+      throws IOException, InterruptedException {
+    String compiler = need("cc", "gcc").toString();
+    Path source = Files.writeString(directory.resolve(name + ".c"), text);
+    Path library = directory.resolve("lib" + name + ".so");
+    Path output = directory.resolve("compiler.txt");
+    int exit =
+        new ProcessBuilder(
+                compiler, "-shared", "-fPIC", "-o", library.toString(), source.toString(), "-ldl")
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start()
+            .waitFor();
+    if (exit != 0) {
+      throw new IllegalStateException(Files.readString(output));
+    }
+    return library;
+  }
+
+  /**
+   * Returns a port that was free a moment ago. Within this JVM, the same port is not returned again
+   * until all others have been tried.
+   *
+   * <p>The port is below the range that Linux uses for outgoing connections. So no other connection
+   * can take it before the server starts, or while the server restarts.
+   */
+  public static int freePort() {
+    int first = RANGE.getLocalPort() + 1;
+    for (int tries = 1; tries < PORTS; tries++) {
+      int port = first + Math.floorMod(NEXT_PORT.getAndIncrement(), PORTS - 1);
+      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        return socket.getLocalPort();
+      } catch (IOException e) {
+        // Another process uses this port; try the next one.
+      }
+    }
+    throw new IllegalStateException("no free port from " + first + " on, of " + PORTS);
+  }
+}
