@@ -20,6 +20,7 @@
 
   <modules>
     <module>api</module>
+    <module>storage-common</module>
     <module>storage-memory</module>
     <module>storage-lmdb</module>
     <module>storage-rocksdb</module>
@@ -146,6 +147,11 @@
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-storage-common</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.mooring</groupId>

@@ -20,6 +20,10 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
+      <artifactId>mooring-storage-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-memory</artifactId>
     </dependency>
     <dependency>

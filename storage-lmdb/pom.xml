@@ -19,6 +19,10 @@
       <artifactId>mooring-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-storage-common</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.lmdbjava</groupId>
       <artifactId>lmdbjava</artifactId>
     </dependency>

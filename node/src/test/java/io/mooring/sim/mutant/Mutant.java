@@ -410,7 +410,7 @@ enum Mutant {
   /** Returns the source file of the changed class. */
   Path file() {
     return Sources.root()
-        .resolve(className.startsWith("api.") ? "api" : "node")
+        .resolve(className.startsWith("api.") ? "storage-common" : "node")
         .resolve("src/main/java/io/mooring/" + className.replace('.', '/') + ".java");
   }
 
