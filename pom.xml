@@ -24,8 +24,11 @@
     <module>storage-memory</module>
     <module>storage-lmdb</module>
     <module>storage-rocksdb</module>
-    <module>bench</module>
     <module>node</module>
+    <module>sim</module>
+    <module>bench</module>
+    <module>cli</module>
+    <module>tests</module>
   </modules>
 
   <properties>
@@ -42,7 +45,6 @@
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <log4j.version>2.26.1</log4j.version>
-    <disruptor.version>4.0.0</disruptor.version>
     <fastutil.version>8.5.18</fastutil.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -81,6 +83,9 @@
     <test.forks>2</test.forks>
     <!-- Tests with @Tag("long") run with -Plong only, as in .ci/run; "faults" with -Pfaults. -->
     <test.excluded>long,faults</test.excluded>
+    <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
     <rounds>2</rounds>
     <!-- How much the random tests try; the long ones say more. -->
@@ -170,6 +175,42 @@
       </dependency>
       <dependency>
         <groupId>io.mooring</groupId>
+        <artifactId>mooring-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-sim</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-sim</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-cli</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
         <artifactId>mooring-bench</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -187,11 +228,6 @@
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
         <version>${slf4j.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.lmax</groupId>
-        <artifactId>disruptor</artifactId>
-        <version>${disruptor.version}</version>
       </dependency>
       <dependency>
         <groupId>it.unimi.dsi</groupId>
@@ -429,9 +465,19 @@
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
         <test>LogCrashTest,RaftDriverCrashTest</test>
-        <it.test>io/mooring/it/cluster/*IT,BadStartIT,CrashIT,FullDiskIT,QuotaIT</it.test>
-        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+        <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT</it.test>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dit.test=EtcdctlIT runs that test and no other. -->
+      <id>one-integration-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <test>none</test>
       </properties>
     </profile>
     <profile>

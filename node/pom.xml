@@ -12,6 +12,7 @@
 
   <artifactId>mooring-node</artifactId>
   <name>Mooring node</name>
+  <description>A member as a library: without a main method, a logging back end or an engine</description>
 
   <dependencies>
     <dependency>
@@ -21,22 +22,6 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-storage-memory</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-storage-lmdb</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-storage-rocksdb</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-bench</artifactId>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -55,7 +40,6 @@
       <artifactId>vertx-grpc-client</artifactId>
     </dependency>
     <dependency>
-      <!-- Unix datagrams, by which systemd is told that the member serves. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>
     </dependency>
@@ -123,31 +107,34 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.logging.log4j</groupId>
-      <artifactId>log4j-api</artifactId>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-api</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-storage-memory</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-storage-lmdb</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-storage-rocksdb</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-core</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j2-impl</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.logging.log4j</groupId>
-      <artifactId>log4j-layout-template-json</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.lmax</groupId>
-      <artifactId>disruptor</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-api</artifactId>
-      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -169,11 +156,6 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -200,137 +182,16 @@
         </includes>
       </resource>
     </resources>
-    <testResources>
-      <testResource>
-        <directory>src/test/resources</directory>
-      </testResource>
-      <testResource>
-        <directory>src/test/tmp</directory>
-        <targetPath>${project.build.directory}/tmp</targetPath>
-      </testResource>
-    </testResources>
     <plugins>
       <plugin>
-        <!-- The program: one jar, target/mooring.jar, beside the plain one that others build on. -->
+        <!-- The fixtures also serve the tests of other modules. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-shade-plugin</artifactId>
-        <executions>
-          <execution>
-            <phase>package</phase>
-            <goals>
-              <goal>shade</goal>
-            </goals>
-            <configuration>
-              <outputFile>${project.build.directory}/mooring.jar</outputFile>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <filters>
-                <filter>
-                  <!-- The benchmarks of single engines need JMH, which stays out of the program. -->
-                  <artifact>io.mooring:mooring-bench</artifact>
-                  <excludes>
-                    <exclude>io/mooring/bench/engine/**</exclude>
-                    <exclude>META-INF/BenchmarkList</exclude>
-                    <exclude>META-INF/CompilerHints</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- The report of `mooring bench` takes these two of the 17 files. -->
-                  <artifact>org.webjars.npm:uplot</artifact>
-                  <includes>
-                    <include>**/uPlot.iife.min.js</include>
-                    <include>**/uPlot.min.css</include>
-                    <include>**/LICENSE</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <!-- 64-bit Intel and ARM with glibc are what we run on; each library is 15 MB. -->
-                  <artifact>org.rocksdb:rocksdbjni</artifact>
-                  <excludes>
-                    <exclude>librocksdbjni-linux-ppc64le.so</exclude>
-                    <exclude>librocksdbjni-linux-s390x.so</exclude>
-                    <exclude>librocksdbjni-linux-riscv64.so</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>*:*</artifact>
-                  <excludes>
-                    <exclude>META-INF/*.SF</exclude>
-                    <exclude>META-INF/*.DSA</exclude>
-                    <exclude>META-INF/*.RSA</exclude>
-                    <exclude>META-INF/MANIFEST.MF</exclude>
-                    <exclude>META-INF/DEPENDENCIES</exclude>
-                    <exclude>META-INF/maven/**</exclude>
-                    <exclude>module-info.class</exclude>
-                    <exclude>META-INF/versions/*/module-info.class</exclude>
-                    <exclude>**/*.proto</exclude>
-                  </excludes>
-                </filter>
-              </filters>
-              <transformers>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer">
-                  <addHeader>false</addHeader>
-                </transformer>
-                <transformer implementation="org.apache.logging.log4j.maven.plugins.shade.transformer.Log4j2PluginCacheFileTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <manifestEntries>
-                    <Main-Class>io.mooring.server.Main</Main-Class>
-                    <Implementation-Title>Mooring</Implementation-Title>
-                    <Implementation-Version>${project.version}</Implementation-Version>
-                    <Multi-Release>true</Multi-Release>
-                    <Add-Opens>java.base/java.nio</Add-Opens>
-                    <Add-Exports>java.base/sun.nio.ch</Add-Exports>
-                    <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                  </manifestEntries>
-                </transformer>
-              </transformers>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Tests with real processes and clients: *IT, after the jar is made. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <mooring.jar>${project.build.directory}/mooring.jar</mooring.jar>
-            <rounds>${rounds}</rounds>
-          </systemPropertyVariables>
-          <argLine>${test.jvm.speed} ${test.jvm.opens} -XX:+ExitOnOutOfMemoryError -Djava.io.tmpdir=${project.build.directory}/tmp</argLine>
-        </configuration>
+        <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
             <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
+              <goal>test-jar</goal>
             </goals>
-            <configuration>
-              <excludedGroups>${test.excluded},alone</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Tests that measure time, one after the other. -->
-            <id>alone</id>
-            <goals>
-              <goal>integration-test</goal>
-            </goals>
-            <configuration>
-              <forkCount>1</forkCount>
-              <groups>alone</groups>
-              <excludedGroups>${test.excluded}</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Behind all tests, and whichever were asked for: nothing of theirs may be left. -->
-            <id>left-behind</id>
-            <goals>
-              <goal>integration-test</goal>
-            </goals>
-            <configuration>
-              <test>LeftBehindCheck</test>
-            </configuration>
           </execution>
         </executions>
       </plugin>

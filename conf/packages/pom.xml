@@ -17,7 +17,7 @@
   <description>A tarball, a Debian package and a container image of the server, made with -Ppackages</description>
 
   <properties>
-    <jar>${project.basedir}/../../node/target/mooring.jar</jar>
+    <jar>${project.basedir}/../../cli/target/mooring.jar</jar>
     <package.name>mooring-${project.version}</package.name>
   </properties>
 
@@ -25,7 +25,7 @@
     <dependency>
       <!-- Its build makes the jar that is packed here. -->
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-node</artifactId>
+      <artifactId>mooring-cli</artifactId>
       <version>${project.version}</version>
       <scope>provided</scope>
     </dependency>
