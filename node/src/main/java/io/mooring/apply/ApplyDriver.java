@@ -10,6 +10,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
@@ -186,6 +187,11 @@ public final class ApplyDriver implements Applier {
   public void deleteOn(Loop background, int minKeys, long maxPreviewBytes) {
     loop.execute(
         () -> largeDeletes = new BackgroundDelete.Config(background, minKeys, maxPreviewBytes));
+  }
+
+  /** Lowers what a batch collects for watchers if the heap is small. Any thread. */
+  public void fitInto(Resources resources) {
+    loop.execute(() -> effects.fitInto(resources));
   }
 
   /** Returns the newest view. Any thread. */

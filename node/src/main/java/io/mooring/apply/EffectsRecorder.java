@@ -1,7 +1,7 @@
 package io.mooring.apply;
 
 import io.mooring.api.internalpb.IssueToken;
-import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.machine.Effects;
 import io.mooring.machine.mvcc.RevisionCost;
 import java.util.ArrayList;
@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class EffectsRecorder implements Effects {
 
+  private static final long MAX_PREVIOUS_BYTES = 16 << 20;
+  private static final int PREVIOUS_BYTES_HEAP_PART = 32;
+
   /** Bytes of previous values after which a batch collects no more of them. */
-  static final long MAX_PREVIOUS_BYTES = Limits.smaller(16 << 20, 32);
+  private long maxPreviousBytes = MAX_PREVIOUS_BYTES;
 
   private List<RevisionEvents> revisions = new ArrayList<>();
   private List<ChangeEvent> current = new ArrayList<>();
@@ -65,9 +68,14 @@ final class EffectsRecorder implements Effects {
     return delta;
   }
 
+  /** Lowers the limit of previous values for a small heap. */
+  void fitInto(Resources resources) {
+    maxPreviousBytes = resources.smaller(MAX_PREVIOUS_BYTES, PREVIOUS_BYTES_HEAP_PART);
+  }
+
   @Override
   public boolean wantsPrevious() {
-    return wantsPrevious && previousBytes < MAX_PREVIOUS_BYTES;
+    return wantsPrevious && previousBytes < maxPreviousBytes;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.mooring.auth;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.ThreadLoop;
@@ -103,10 +104,10 @@ public final class LoginPool implements AutoCloseable {
   private record Caller(Loop loop, long deadlineNs, Promise<Object> promise) {}
 
   /** Creates the pool of a member, with one thread less than there are cores, and at most 8. */
-  public static LoginPool of(FatalHandler fatal) {
+  public static LoginPool of(Resources resources, FatalHandler fatal) {
     return new LoginPool(
-        Math.max(1, Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors() - 1)),
-        Limits.countInHeap(Limits.WAITING_LOGINS_HEAP_PART, CALLER_BYTES),
+        Math.max(1, Math.min(MAX_THREADS, resources.processors() - 1)),
+        resources.countInHeap(Limits.WAITING_LOGINS_HEAP_PART, CALLER_BYTES),
         fatal);
   }
 

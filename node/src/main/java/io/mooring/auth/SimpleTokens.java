@@ -9,6 +9,7 @@ import io.mooring.api.internalpb.IssuedToken;
 import io.mooring.api.internalpb.UserRecord;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -87,8 +88,8 @@ public final class SimpleTokens implements Tokens {
    * @param ttlNs how long a token lives without being used
    * @param nowNs a monotonic clock
    */
-  public SimpleTokens(Consensus consensus, long ttlNs, LongSupplier nowNs) {
-    this(consensus, ttlNs, Limits.countInHeap(Limits.TOKENS_HEAP_PART, SESSION_BYTES), nowNs);
+  public SimpleTokens(Resources resources, Consensus consensus, long ttlNs, LongSupplier nowNs) {
+    this(consensus, ttlNs, resources.countInHeap(Limits.TOKENS_HEAP_PART, SESSION_BYTES), nowNs);
   }
 
   /** Creates the tokens of a member that knows at most {@code maxSessions} at a time. */

@@ -6,6 +6,8 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -49,6 +51,10 @@ public final class AutoCompaction {
   private long pauseNs;
 
   private long lastRevision;
+
+  /** Skipped time that has not added up to an interval yet. */
+  private long skippedNs;
+
   private boolean stopped;
 
   private AutoCompaction(
@@ -93,38 +99,79 @@ public final class AutoCompaction {
         : REVISION_INTERVAL_NS;
   }
 
-  private void scheduleNext() {
+  /**
+   * Lets time pass at once, as a test asks for. Any thread.
+   *
+   * @param caller the loop on which the future completes
+   * @return completes when a compaction that became due has ended, successfully or not
+   */
+  public Future<Void> skip(Loop caller, long ns) {
+    Promise<Void> done = caller.promise();
+    loop.execute(() -> skip(ns).onComplete(ended -> done.complete()));
+    return done.future();
+  }
+
+  private Future<?> skip(long ns) {
+    lastCompactionNs -= ns;
+    long intervals = (skippedNs + ns) / intervalNs();
+    skippedNs = (skippedNs + ns) % intervalNs();
+    if (intervals == 0) {
+      return Future.succeededFuture();
+    }
+    // Nothing is written in skipped time, so only the last of its checks matters.
+    for (long i = 1; periodic && i < intervals && i <= keptSamples(); i++) {
+      sample();
+    }
+    Future<?> compacted = compactIfDue();
+    sample();
+    return compacted;
+  }
+
+  private long keptSamples() {
+    return retention / intervalNs() + 1;
+  }
+
+  private void sample() {
     if (periodic) {
       samples.add(consensus.view().revision());
-      if (samples.size() > retention / intervalNs() + 1) {
+      if (samples.size() > keptSamples()) {
         samples.remove();
       }
     }
+  }
+
+  private void scheduleNext() {
+    sample();
     loop.timer(intervalNs(), this::check);
   }
 
   private void check() {
-    if (stopped) {
-      return;
+    if (!stopped) {
+      compactIfDue();
+      scheduleNext();
     }
+  }
+
+  private Future<?> compactIfDue() {
     if (consensus.status().leaderId() == memberId) {
       long nowNs = loop.nowNs();
       if (!periodic) {
-        compact(consensus.view().revision() - retention, nowNs);
-      } else if (nowNs - lastCompactionNs >= pauseNs) {
+        return compact(consensus.view().revision() - retention, nowNs);
+      }
+      if (nowNs - lastCompactionNs >= pauseNs) {
         pauseNs = Math.min(retention, HOUR_NS);
-        compact(samples.element(), nowNs);
+        return compact(samples.element(), nowNs);
       }
     }
-    scheduleNext();
+    return Future.succeededFuture();
   }
 
-  private void compact(long revision, long nowNs) {
+  private Future<?> compact(long revision, long nowNs) {
     if (revision <= 0 || revision == lastRevision) {
-      return;
+      return Future.succeededFuture();
     }
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
-    consensus
+    return consensus
         .propose(
             loop,
             Command.newBuilder().setByMember(true).setCompaction(request).build(),

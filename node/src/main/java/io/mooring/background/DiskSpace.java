@@ -186,7 +186,8 @@ public final class DiskSpace {
     return engine.totalBytes == 0 ? Long.MAX_VALUE : Math.max(0, engine.freeBytes - reservedBytes);
   }
 
-  private void check() {
+  /** Measures the disks now. On the loop. */
+  public void check() {
     // Both before the disk, or it might be measured with an engine that is gone, or without an
     // entry.
     boolean replacing = storage.isReplacingState();

@@ -4,6 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
@@ -45,12 +46,12 @@ public final class StoreScans {
    *
    * @param directory for temporary files, which only large stores need
    */
-  public StoreScans(ReaderPool readers, PinRegistry pins, Path directory) {
+  public StoreScans(Resources resources, ReaderPool readers, PinRegistry pins, Path directory) {
     this.readers = readers;
     this.pins = pins;
     this.directory = directory;
     this.memoryBytes =
-        (int) Limits.smaller(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
+        (int) resources.smaller(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
   }
 
   /** Returns the durations of the scans. */

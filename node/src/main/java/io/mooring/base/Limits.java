@@ -275,27 +275,4 @@ public final class Limits {
   public static final int PREVIEW_BYTES_HEAP_PART = 16;
 
   private Limits() {}
-
-  /**
-   * Returns what a client may send of a request before the server has room for it: 64 KiB as in
-   * etcd, and less if the heap is smaller than 1 GiB.
-   */
-  public static int streamWindowBytes() {
-    return (int) Math.max(16 << 10, Math.min(65_535, ofHeap(1 << 14)));
-  }
-
-  /** Returns a part of the heap in bytes. */
-  public static long ofHeap(int heapPart) {
-    return Runtime.getRuntime().maxMemory() / heapPart;
-  }
-
-  /** Returns how many things of a size fit into a part of the heap. */
-  public static int countInHeap(int heapPart, int bytesOfEach) {
-    return (int) Math.min(Integer.MAX_VALUE, ofHeap(heapPart) / bytesOfEach);
-  }
-
-  /** Returns a limit that has both a size and a part of the heap. */
-  public static long smaller(long bytes, int heapPart) {
-    return Math.min(bytes, ofHeap(heapPart));
-  }
 }

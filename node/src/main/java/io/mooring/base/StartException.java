@@ -9,4 +9,9 @@ public class StartException extends RuntimeException {
   public StartException(String message) {
     super(message, null, false, false);
   }
+
+  /** For a reason whose stack trace a program may want to show. */
+  public StartException(String message, Throwable cause) {
+    super(message, cause, false, false);
+  }
 }

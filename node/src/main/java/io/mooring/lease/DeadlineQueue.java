@@ -207,6 +207,40 @@ final class DeadlineQueue {
     grace = grace.after(pauseNs, nowNs, maxGraceNs);
   }
 
+  /**
+   * Brings all deadlines and due times closer, but none to before now. That keeps their order.
+   *
+   * @param cleared flags that all leases lose
+   * @return the ids of the leases whose deadline has come
+   */
+  LongArrayList skip(long ns, long nowNs, int cleared) {
+    LongArrayList over = new LongArrayList();
+    for (int position = 0; position < size; position++) {
+      int slot = heap[position];
+      long deadlineNs = closer(deadlineNs(slot), ns, nowNs);
+      page(slot).deadlineNs[at(slot)] = deadlineNs;
+      page(slot).dueNs[at(slot)] = closer(dueNs(slot), ns, nowNs);
+      set(slot, cleared, false);
+      if (deadlineNs - nowNs <= 0) {
+        over.add(id(slot));
+      }
+    }
+    grace = PauseGrace.NONE; // it is in the deadlines
+    return over;
+  }
+
+  private static long closer(long timeNs, long ns, long nowNs) {
+    return timeNs - Math.max(0, Math.min(ns, timeNs - nowNs));
+  }
+
+  /**
+   * Returns whether a lease is in the queue, with a deadline before any grace at or before a time.
+   */
+  boolean endsBy(long leaseId, long timeNs) {
+    int slot = find(leaseId);
+    return slot != NOT_FOUND && page(slot).deadlineNs[at(slot)] - timeNs <= 0;
+  }
+
   long id(int slot) {
     return page(slot).ids[at(slot)];
   }

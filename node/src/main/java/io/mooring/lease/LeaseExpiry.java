@@ -15,6 +15,7 @@ import io.mooring.machine.lease.LeaseTable;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -239,6 +240,28 @@ public final class LeaseExpiry implements LeaseSink {
     return reply.promise().future();
   }
 
+  /**
+   * Lets time pass at once for all leases, as a test asks for.
+   *
+   * @param caller the event loop on which the future completes
+   * @return true when the leases that have run out are revoked here; false if this member does not
+   *     lead, or has stopped leading before
+   */
+  public Future<Boolean> skip(Loop caller, long ns) {
+    Promise<Boolean> led = caller.promise();
+    loop.execute(new TimeSkip(loop, lessor, this::catchUp, ns, led));
+    return led.future();
+  }
+
+  /** Does now what the next tick would do about leases. Returns whether Raft says "leader". */
+  private boolean catchUp() {
+    if (!stopped) {
+      expireDue();
+      replies.flush();
+    }
+    return !stopped && consensus.status().leaderId() == memberId;
+  }
+
   /** Returns the number of leases with a deadline; 0 unless leading. Only on the event loop. */
   int size() {
     return lessor.size();
@@ -248,6 +271,15 @@ public final class LeaseExpiry implements LeaseSink {
     if (stopped) {
       return;
     }
+    expireDue();
+    long nowNs = loop.nowNs();
+    revocationWaiters.sweep(nowNs, consensus.status().term(), consensus.view().leases());
+    failStrandedRequests(nowNs);
+    replies.flush();
+    loop.timer(timing.tickNs(), this::tick);
+  }
+
+  private void expireDue() {
     followLeadership();
     if (lessor.term() != 0) {
       // A load that is still running began before the changes were lost, so it has to end first.
@@ -262,11 +294,6 @@ public final class LeaseExpiry implements LeaseSink {
         bypassMachine();
       }
     }
-    long nowNs = loop.nowNs();
-    revocationWaiters.sweep(nowNs, consensus.status().term(), consensus.view().leases());
-    failStrandedRequests(nowNs);
-    replies.flush();
-    loop.timer(timing.tickNs(), this::tick);
   }
 
   /** Promotes or demotes the lessor when leadership has changed. */

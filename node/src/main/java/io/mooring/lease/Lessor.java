@@ -18,6 +18,7 @@ import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -355,6 +356,28 @@ final class Lessor {
     if (pauseNs > timing.electionTimeoutNs()) {
       queue.paused(pauseNs, nowNs, timing.requestTimeoutNs());
     }
+  }
+
+  /**
+   * Lets time pass at once, see {@link TimeSkip}. The clock stays, so this is no pause; and the
+   * guard forgets which leases were renewed regularly, so it is no outage either.
+   *
+   * @return tells whether the leases that have run out are revoked, and the checkpoints that became
+   *     due are replicated
+   */
+  BooleanSupplier skip(long ns) {
+    observePause();
+    LeaseTable table = consensus.view().leases();
+    for (TreeCursor<Lease> all = table.cursor(); all.next(); ) {
+      slot(table, all.value().id()); // the news of a grant may still be on its way
+    }
+    long nowNs = loop.nowNs();
+    guard.reset();
+    LongArrayList over = queue.skip(ns, nowNs, RENEWED | REGULAR | RUNNING_OUT);
+    return () -> {
+      over.removeIf(id -> !queue.endsBy(id, nowNs));
+      return over.isEmpty() && !checkpointInFlight && !queue.isDue(nowNs);
+    };
   }
 
   // Leases that are due.

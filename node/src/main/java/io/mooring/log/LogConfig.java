@@ -26,7 +26,7 @@ public record LogConfig(
    * Small enough that a start, which reads the last segment from its beginning, takes no noticeable
    * time; large enough that the log switches segments only every few seconds.
    */
-  private static final long SEGMENT_BYTES = 16 * MEBIBYTE;
+  public static final long SEGMENT_BYTES = 16 * MEBIBYTE;
 
   /** Validates the sizes. */
   public LogConfig {
@@ -37,5 +37,11 @@ public record LogConfig(
   /** The production sizes. */
   public static LogConfig of(long clusterId, long memberId, LongSupplier segmentIds) {
     return new LogConfig(clusterId, memberId, SEGMENT_BYTES, MEBIBYTE, segmentIds);
+  }
+
+  /** Returns these settings with other segments; the first one takes at most a sixteenth. */
+  public LogConfig withSegmentBytes(long bytes) {
+    return new LogConfig(
+        clusterId, memberId, bytes, Math.min(firstSegmentBytes, bytes / 16), segmentIds);
   }
 }

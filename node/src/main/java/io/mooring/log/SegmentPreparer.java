@@ -21,6 +21,9 @@ final class SegmentPreparer {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentPreparer.class);
   private static final int SLICE_BYTES = 1 << 20;
 
+  /** Shared by the logs of a process; each slice is a duplicate. */
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(SLICE_BYTES).asReadOnlyBuffer();
+
   /** Pause after which a failed deletion is repeated, and a preparation that found no space. */
   static final long RETRY_NS = 5_000_000_000L;
 
@@ -28,7 +31,6 @@ final class SegmentPreparer {
   private final Loop background;
   private final long segmentBytes;
   private final LogMeter meter;
-  private final ByteBuffer zeros = ByteBuffer.allocateDirect(SLICE_BYTES);
 
   /** Hands a finished file, synced under a temporary name, to the log thread. */
   private final AtomicReference<@Nullable Prepared> done = new AtomicReference<>();
@@ -138,7 +140,7 @@ final class SegmentPreparer {
     }
     try {
       ByteBuffer slice =
-          zeros.duplicate().clear().limit((int) Math.min(SLICE_BYTES, segmentBytes - from));
+          ZEROS.duplicate().clear().limit((int) Math.min(SLICE_BYTES, segmentBytes - from));
       int bytes = slice.remaining();
       FileStore.writeFully(file, slice, from);
       file.sync();

@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.PublishMember;
 import io.mooring.auth.JwtKeys;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
@@ -77,6 +78,9 @@ final class Assembly {
   Node start() {
     try {
       return serve();
+    } catch (LinkageError e) {
+      undo();
+      throw e;
     } catch (RuntimeException e) {
       undo();
       throw e instanceof EtcdException ended
@@ -88,12 +92,11 @@ final class Assembly {
   private Node serve() {
     core.start();
 
-    Readers readers = Readers.of(Math.max(2, Runtime.getRuntime().availableProcessors()));
+    Readers readers = Readers.of(core.resources(), Math.max(2, core.resources().processors()));
     undo.push(readers::close);
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
-    LeaseVerticle background =
-        new LeaseVerticle(
-            core.fatal(), loop -> BackgroundTasks.of(loop, core, readers, calls::failedCalls));
+    BackgroundTasks tasks = new BackgroundTasks(core, readers, calls::failedCalls);
+    LeaseVerticle background = new LeaseVerticle(core.fatal(), tasks::build);
     Runnable stopBackground = loops.deploy(background, "the lease clock");
     undo.push(stopBackground);
 
@@ -125,8 +128,8 @@ final class Assembly {
                 loops.connections(),
                 api::handlersOf),
             "listening for clients");
-    loops.connections().limit(clients.ports());
-    return new Node(core, readers, stopBackground, closeMetrics, logins, clients);
+    loops.connections().limit(clients.ports(), core.resources());
+    return new Node(core, readers, tasks, stopBackground, closeMetrics, logins, clients);
   }
 
   /** Failures here are only logged: the caller needs to know why the start has failed. */
@@ -138,11 +141,11 @@ final class Assembly {
   }
 
   /** Returns the limits of client connections. */
-  static ClientConnections.Settings connectionSettings(NodeConfig config) {
+  static ClientConnections.Settings connectionSettings(NodeConfig config, Resources resources) {
     NodeConfig.Keepalive keepalive = config.keepalive();
     return new ClientConnections.Settings(
         config.limits().maxConnections(),
-        ClientConnections.Settings.streamsOfHeap(),
+        ClientConnections.Settings.streamsOfHeap(resources),
         keepalive.minTimeNs(),
         keepalive.intervalNs(),
         keepalive.timeoutNs());
@@ -172,6 +175,7 @@ final class Assembly {
         address,
         traffic,
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
+        core.resources().streamWindowBytes(),
         secure ? core.tls().clients() : null,
         both);
   }
@@ -198,7 +202,7 @@ final class Assembly {
     try {
       outcome =
           Futures.await(
-              core.raft().propose(loops.caller(), command, Long.MAX_VALUE),
+              core.fatal().or(core.raft().propose(loops.caller(), command, Long.MAX_VALUE)),
               "publishing this member");
     } catch (EtcdException e) {
       if (e.error() == EtcdError.STOPPED) {

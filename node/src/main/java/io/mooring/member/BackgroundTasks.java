@@ -7,6 +7,7 @@ import io.mooring.background.DiskSpace;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.background.SpaceAlarms;
+import io.mooring.base.Check;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardSettings;
@@ -20,6 +21,7 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.SpaceQuota;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -41,16 +43,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackgroundTasks {
 
-  private BackgroundTasks() {}
+  private final MemberCore core;
+  private final ReaderPool readers;
+  private final LongSupplier failedCalls;
+
+  // Set by build.
+  private @Nullable LeaseExpiry leases;
+  private @Nullable AutoCompaction compaction;
 
   /**
-   * Builds the tasks.
+   * Prepares the tasks.
    *
    * @param core a member that has started
    * @param failedCalls number of client calls that have failed because of the server
    */
-  static LeaseVerticle.Tasks of(
-      Loop loop, MemberCore core, ReaderPool readers, LongSupplier failedCalls) {
+  BackgroundTasks(MemberCore core, ReaderPool readers, LongSupplier failedCalls) {
+    this.core = core;
+    this.readers = readers;
+    this.failedCalls = failedCalls;
+  }
+
+  /** Builds the tasks, on their loop. */
+  LeaseVerticle.Tasks build(Loop loop) {
     RaftDriver raft = core.raft();
     Consensus guarded = core.guardedRaft(readers);
     long memberId = core.info().memberId();
@@ -74,7 +88,7 @@ final class BackgroundTasks {
             core.disk()::isFull);
     List<Task> whileServing = new ArrayList<>();
     whileServing.add(new Task(reporter::serving, reporter::stop));
-    AutoCompaction compaction = compaction(loop, guarded, memberId, core.config().compaction());
+    compaction = compaction(loop, guarded, memberId, core.config().compaction());
     if (compaction != null) {
       whileServing.add(new Task(compaction::start, compaction::stop));
     }
@@ -82,8 +96,7 @@ final class BackgroundTasks {
     whileServing.add(new Task(corruption::start, corruption::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(space::start, space::stop));
-    LeaseExpiry leases =
-        new LeaseExpiry(loop, guarded, memberId, timing, core.apply().meter()::expiryNs);
+    leases = new LeaseExpiry(loop, guarded, memberId, timing, core.apply().meter()::expiryNs);
     List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
     int guardPercent = core.config().limits().leaseExpiryGuard();
     if (guardPercent > 0 || !prefixes.isEmpty()) {
@@ -95,6 +108,18 @@ final class BackgroundTasks {
             new Task(reporter::start, reporter::stop),
             new Task(core.disk()::start, core.disk()::stop)); // known before the first delete
     return new LeaseVerticle.Tasks(leases, always, whileServing);
+  }
+
+  /**
+   * Lets time pass at once for leases and for automatic compaction. Any thread, while serving.
+   *
+   * @return as {@link LeaseExpiry#skip}, once a compaction that became due is applied, too
+   */
+  Future<Boolean> skip(long ns) {
+    Loop caller = core.loops().caller();
+    Future<Boolean> led = Check.present(leases, "not built").skip(caller, ns);
+    AutoCompaction compacting = compaction;
+    return compacting == null ? led : led.compose(leads -> compacting.skip(caller, ns).map(leads));
   }
 
   private static @Nullable AutoCompaction compaction(

@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.backup.StoreScans;
+import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.LoopDelay;
@@ -85,6 +86,7 @@ import java.util.function.BooleanSupplier;
 final class ClientApi {
 
   private final MemberCore core;
+  private final Resources resources;
   private final Vertx vertx;
   private final MemberInfo member;
   private final ServiceLimits limits;
@@ -100,9 +102,9 @@ final class ClientApi {
   private final HeaderWriter headers;
   private final StoreScans scans;
   private final RevisionLimit revisions;
-  private final ReplyBudget budget = ReplyBudget.ofHeap();
-  private final WatcherMemory watcherMemory = WatcherMemory.ofHeap();
-  private final ResponseMemory watchResponses = ResponseMemory.ofHeap();
+  private final ReplyBudget budget;
+  private final WatcherMemory watcherMemory;
+  private final ResponseMemory watchResponses;
   private final RequestBudget requests;
   private final GrpcStats grpcStats;
   private final ServiceStats serviceStats;
@@ -122,10 +124,14 @@ final class ClientApi {
       GrpcStats grpcStats,
       Logins logins) {
     this.core = core;
+    this.resources = core.resources();
+    this.budget = ReplyBudget.ofHeap(resources);
+    this.watcherMemory = WatcherMemory.ofHeap(resources);
+    this.watchResponses = ResponseMemory.ofHeap(resources);
     this.vertx = core.loops().vertx();
     this.member = core.info();
     this.limits = core.limits();
-    this.capacity = new StoreCapacity(core.quota(), core.disk()::spareBytes);
+    this.capacity = new StoreCapacity(core.quota(), core.disk()::spareBytes, resources);
     this.timing = core.config().timing();
     this.consensus = core.raft();
     this.apply = core.apply();
@@ -139,11 +145,11 @@ final class ClientApi {
             timing.electionTimeoutNs());
     this.logins = logins;
     this.readers = readers;
-    this.revisions = RevisionLimit.ofHeap(readers);
+    this.revisions = RevisionLimit.ofHeap(resources, readers);
     this.headers =
         new HeaderWriter(member.clusterId(), member.memberId(), () -> consensus.status().term());
-    this.scans = new StoreScans(readers, pins, core.storage().temporaryFiles());
-    this.requests = RequestBudget.ofHeap(limits.maxMessageBytes());
+    this.scans = new StoreScans(resources, readers, pins, core.storage().temporaryFiles());
+    this.requests = RequestBudget.ofHeap(resources, limits.maxMessageBytes());
     this.grpcStats = grpcStats;
     NodeConfig.Logs.Slow slow = core.config().logs().slow();
     this.serviceStats = new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs()));
@@ -291,7 +297,8 @@ final class ClientApi {
             pins,
             new WatchResponses(
                 member.clusterId(), member.memberId(), () -> consensus.status().term()),
-            WatchLimits.of(watcherMemory, limits.maxRequestBytes(), timing.progressNotifyNs()));
+            WatchLimits.of(
+                resources, watcherMemory, limits.maxRequestBytes(), timing.progressNotifyNs()));
     hubs.add(hub);
     apply.addEventSink(hub);
     hub.start();
@@ -303,7 +310,7 @@ final class ClientApi {
         consensus,
         access,
         hub,
-        WatchService.Bounds.of(core.loops().clientLoops(), timing.electionTimeoutNs()),
+        WatchService.Bounds.of(resources, timing.electionTimeoutNs()),
         watchResponses);
   }
 }

@@ -1,6 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;
 import io.mooring.raft.DriverConfig;
 import io.mooring.raft.core.RaftConfig;
@@ -24,16 +25,17 @@ public final class ConsensusSettings {
    * Returns the settings of the driver. As in etcd, a tick is one heartbeat interval, and an
    * election timeout is rounded down to whole ticks.
    */
-  static DriverConfig of(NodeConfig config, long memberId) {
+  static DriverConfig of(NodeConfig config, Resources resources, long memberId) {
     NodeConfig.Timing timing = config.timing();
     int electionTicks = (int) (timing.electionTimeoutMs() / timing.heartbeatMs());
     return DriverConfig.of(
+            resources,
             new RaftConfig(
                 memberId,
                 electionTicks,
                 1,
                 config.rules().preVote(),
-                RaftLimits.DEFAULT.within(Runtime.getRuntime().maxMemory())),
+                RaftLimits.DEFAULT.within(resources.heapBytes())),
             new SecureRandom().nextLong(),
             maxEntryBytes(config),
             TimeUnit.MILLISECONDS.toNanos(timing.heartbeatMs()),

@@ -10,6 +10,7 @@ import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.read.ReaderPool;
 import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,15 +59,25 @@ final class Logins implements AutoCloseable {
       MemberCore core, @Nullable JwtKeys keys, ReaderPool readers, LongSupplier nowNs) {
     NodeConfig.Auth settings = core.config().auth();
     NodeConfig.Jwt jwt = settings.jwt();
-    LoginPool pool = LoginPool.of(core.fatal());
+    LoginPool pool = LoginPool.of(core.resources(), core.fatal());
     core.metrics()
         .gauge("mooring_logins_waiting", "Logins that wait for a computation.", pool::waiting);
     return new Logins(
         pool,
         new PasswordHasher(pool, settings.bcryptCost()),
         jwt == null || keys == null
-            ? new SimpleTokens(core.raft(), settings.tokenTtlNs(), nowNs)
-            : new JwtTokens(keys, jwt.ttlNs(), pool, readers, () -> Instant.now().toEpochMilli()));
+            ? new SimpleTokens(
+                core.resources(),
+                core.raft(),
+                settings.tokenTtlNs(),
+                core.hooks().tokenClock(nowNs, TimeUnit.NANOSECONDS))
+            : new JwtTokens(
+                keys,
+                jwt.ttlNs(),
+                pool,
+                readers,
+                core.hooks()
+                    .tokenClock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS)));
   }
 
   PasswordHasher passwords() {

@@ -15,8 +15,11 @@ import io.vertx.core.Deployable;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.transport.Transport;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -29,7 +32,7 @@ import java.util.concurrent.TimeUnit;
  *   event loop    Raft and its messages                   {@link RaftVerticle}
  *   event loop    peer URLs: requests and snapshots       {@code ClusterNetwork}
  *   event loop    lease clock and other periodic tasks    {@link LeaseVerticle}
- *   event loops   clients, one loop for each core         ClientVerticle
+ *   event loops   clients, one loop for each processor    ClientVerticle
  *   log           writes and syncs the log
  *   log-files     prepares and deletes segments of the log
  *   apply         runs the state machine and commits to the engine
@@ -60,29 +63,42 @@ public final class Loops {
   private final ThreadLoop transfer;
   private final ThreadPoolExecutor prefetch;
   private final ThreadPoolExecutor rangeReaders;
+  private final List<Thread> namedEventLoops = new CopyOnWriteArrayList<>();
 
   private Loops(
       Vertx vertx,
       ClientConnections connections,
       TlsOnPlaintextDetector tlsOnPlaintext,
-      int clientLoops,
+      Host host,
       FatalHandler fatal) {
+    String prefix = host.threadPrefix();
     this.vertx = vertx;
     this.connections = connections;
     this.tlsOnPlaintext = tlsOnPlaintext;
-    this.clientLoops = clientLoops;
+    this.clientLoops = host.resources().processors();
     this.caller = new VertxLoop(vertx.getOrCreateContext());
     this.peer = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
-    this.log = new ThreadLoop("log", fatal);
-    this.files = new ThreadLoop("log-files", fatal);
-    this.apply = new ThreadLoop("apply", fatal);
-    this.delete = new ThreadLoop("delete", fatal);
-    this.transfer = new ThreadLoop("transfer", fatal);
+    this.log = new ThreadLoop(prefix + "log", fatal);
+    this.files = new ThreadLoop(prefix + "log-files", fatal);
+    this.apply = new ThreadLoop(prefix + "apply", fatal);
+    this.delete = new ThreadLoop(prefix + "delete", fatal);
+    this.transfer = new ThreadLoop(prefix + "transfer", fatal);
     this.prefetch =
-        pool("prefetch", Prefetcher.THREADS, new ArrayBlockingQueue<>(Prefetcher.THREADS), fatal);
+        pool(
+            prefix + "prefetch",
+            Prefetcher.THREADS,
+            new ArrayBlockingQueue<>(Prefetcher.THREADS),
+            fatal);
     // Each range has at most one task, which bounds the queue.
     this.rangeReaders =
-        pool("range-reader", SnapshotService.PARALLEL_RANGES, new LinkedBlockingQueue<>(), fatal);
+        pool(
+            prefix + "range-reader",
+            SnapshotService.PARALLEL_RANGES,
+            new LinkedBlockingQueue<>(),
+            fatal);
+    if (!prefix.isEmpty()) {
+      nameEventLoops(prefix);
+    }
   }
 
   /**
@@ -90,10 +106,10 @@ public final class Loops {
    *
    * @param connections decides about each connection that is accepted
    */
-  static Loops start(ClientConnections connections, FatalHandler fatal) {
-    int clientLoops = Math.max(1, Runtime.getRuntime().availableProcessors());
+  static Loops start(ClientConnections connections, Host host, FatalHandler fatal) {
+    int clientLoops = host.resources().processors();
     TlsOnPlaintextDetector tlsOnPlaintext =
-        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors());
+        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors(host.resources()));
     Vertx vertx =
         Vertx.builder()
             .with(
@@ -107,7 +123,7 @@ public final class Loops {
                     .setMaxEventLoopExecuteTimeUnit(TimeUnit.MILLISECONDS))
             .withTransport(tlsOnPlaintext.over(transport()))
             .build();
-    return new Loops(vertx, connections, tlsOnPlaintext, clientLoops, fatal);
+    return new Loops(vertx, connections, tlsOnPlaintext, host, fatal);
   }
 
   /**
@@ -132,6 +148,27 @@ public final class Loops {
             new ThreadPoolExecutor.DiscardOldestPolicy());
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /** Tells the event loops from those of the host's own Vert.x, and of other members. */
+  private void nameEventLoops(String prefix) {
+    List<Executor> all = eventLoops();
+    for (int i = 0; i < all.size(); i++) {
+      String name = prefix + "eventloop-" + i;
+      all.get(i)
+          .execute(
+              () -> {
+                Thread.currentThread().setName(name);
+                namedEventLoops.add(Thread.currentThread());
+              });
+    }
+  }
+
+  /** All event loops. Vert.x does not watch the duration of the tasks that they get this way. */
+  List<Executor> eventLoops() {
+    List<Executor> all = new ArrayList<>();
+    ((VertxInternal) vertx).nettyEventLoopGroup().forEach(all::add);
+    return all;
   }
 
   /** Uses epoll where it loads: it needs fewer system calls for a request than the JDK's NIO. */
@@ -207,15 +244,27 @@ public final class Loops {
     return rangeReaders;
   }
 
-  /** Ends the threads after their remaining tasks, and then the event loops. */
-  void close() {
+  /** Ends the threads that use log and engine, after their remaining tasks. */
+  void closeWriters() {
     prefetch.shutdown();
     transfer.close();
     rangeReaders.shutdown();
     delete.close();
     apply.close();
     log.close();
+  }
+
+  /** Ends all threads after their remaining tasks, and then the event loops. */
+  void close() {
+    closeWriters();
     files.close();
     Futures.await(vertx.close(), "closing the event loops");
+    try {
+      for (Thread eventLoop : namedEventLoops) {
+        eventLoop.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

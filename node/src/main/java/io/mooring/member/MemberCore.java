@@ -5,9 +5,9 @@ import io.mooring.apply.ApplyDriver;
 import io.mooring.background.DiskSpace;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
-import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
@@ -47,11 +47,12 @@ import org.jspecify.annotations.Nullable;
 public final class MemberCore {
 
   private final NodeConfig config;
-  private final FatalHandler fatal;
+  private final Host host;
+  private final FirstFault fatal;
   private final Loops loops;
   private final MemberTls tls;
   private final MemberStorage storage;
-  private final Runnable onRemoved;
+
   private final AtomicBoolean removed = new AtomicBoolean();
   private final MemberInfo info;
   private final SpaceQuota quota;
@@ -66,24 +67,20 @@ public final class MemberCore {
   private @Nullable ClusterNetwork network;
   private @Nullable SnapshotService snapshots;
 
-  /**
-   * Restores the state machine; nothing runs yet.
-   *
-   * @param onRemoved called once, when the cluster has removed this member
-   */
+  /** Restores the state machine; nothing runs yet. */
   MemberCore(
       NodeConfig config,
-      FatalHandler fatal,
+      Host host,
+      FirstFault fatal,
       Loops loops,
       MemberTls tls,
-      MemberStorage storage,
-      Runnable onRemoved) {
+      MemberStorage storage) {
     this.config = config;
     this.fatal = fatal;
     this.loops = loops;
     this.tls = tls;
     this.storage = storage;
-    this.onRemoved = onRemoved;
+    this.host = host;
     Identity identity = storage.identity();
     info =
         new MemberInfo(
@@ -100,7 +97,8 @@ public final class MemberCore {
     apply.deleteOn(
         loops.delete(),
         Limits.LARGE_DELETE_KEYS,
-        Limits.smaller(Limits.PREVIEW_BYTES, Limits.PREVIEW_BYTES_HEAP_PART));
+        host.resources().smaller(Limits.PREVIEW_BYTES, Limits.PREVIEW_BYTES_HEAP_PART));
+    apply.fitInto(host.resources());
     apply.warnAbove(config.logs().slow().applyNs());
     disk = new DiskSpace(loops.files(), new Disks());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
@@ -174,6 +172,7 @@ public final class MemberCore {
             storage.engineEvents(),
             peers);
     transfers.limitSendRate(config.limits().snapshotSendRateBytes());
+    transfers.fitInto(host.resources());
     transfers.keepFree(disk::marginBytes);
     Recovery recovery =
         new Recovery(
@@ -182,13 +181,14 @@ public final class MemberCore {
             storage.bootstrap().joining());
     RaftDriver driver =
         new RaftDriver(
-            ConsensusSettings.of(config, info.memberId()),
+            ConsensusSettings.of(config, host.resources(), info.memberId()),
             raftLoop,
             recovery,
             peers,
             transfers,
             fatal);
     peers.connect(driver, transfers.sink());
+    host.hooks().networkBuilt(peers);
     network = peers;
     snapshots = transfers;
     return new RaftVerticle.Parts(driver, peers, apply);
@@ -203,6 +203,7 @@ public final class MemberCore {
     tls.start(config, fatal);
     undeployRaft = loops.deploy(raft, "Raft");
     apply.start();
+    FirstElection.hasten(this);
     RaftMetrics.register(metrics, info.memberId(), raft(), raft().links().meter());
     PeerMetrics.register(metrics, info.memberId(), apply::view, network().meters());
     SnapshotMetrics.register(metrics, Check.present(snapshots, "not started").meter());
@@ -214,7 +215,7 @@ public final class MemberCore {
    * @throws EtcdException after {@link #abort}
    */
   void awaitServing() {
-    Futures.awaitWithoutLimit(raft.serving(), "replaying the log");
+    Futures.awaitWithoutLimit(fatal.or(raft.serving()), "replaying the log");
   }
 
   /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
@@ -227,7 +228,7 @@ public final class MemberCore {
     // Until the forced entry is replayed, members of the former cluster are asked, and may say so.
     boolean forcing = config.rules().forceNewCluster() && !raft.serving().isComplete();
     if (!forcing && removed.compareAndSet(false, true)) {
-      onRemoved.run();
+      host.removed().run();
     }
   }
 
@@ -248,31 +249,61 @@ public final class MemberCore {
           .end();
       return;
     }
-    Loop caller = loops.caller();
-    SnapshotService transfers = Check.present(snapshots, "not built");
-    new CloseSequence()
-        .then("stopping Raft", undeployRaft)
-        .then("closing the readers", closeReaders)
-        .then(
-            "syncing the engine",
-            () -> Futures.awaitWithoutLimit(apply.stop(caller), "syncing the engine"))
-        .then(
-            "ending the transfer of snapshots",
-            () -> Futures.awaitWithoutLimit(transfers.stop(caller), "ending transfers"))
-        .then(
-            "closing the log",
-            () -> Futures.await(raft.driver().closeLog(caller), "closing the log"))
+    CloseSequence closing =
+        new CloseSequence()
+            .then("stopping Raft", undeployRaft)
+            .then("closing the readers", closeReaders);
+    if (!fatal.happened()) {
+      closeStorage(closing);
+    }
+    if (fatal.happened()) { // perhaps only just
+      abandonStorage(closing);
+    }
+    closing
         .then("ending the check of certificates", tls::close)
         .then("ending the threads", loops::close)
         .then("releasing the data directory", storage::release)
         .end();
   }
 
+  /** Lets the threads of engine and log close them. */
+  private void closeStorage(CloseSequence closing) {
+    Loop caller = loops.caller();
+    SnapshotService transfers = Check.present(snapshots, "not built");
+    closing
+        .then(
+            "syncing the engine",
+            () -> Futures.awaitWithoutLimit(fatal.or(apply.stop(caller)), "syncing the engine"))
+        .then(
+            "ending the transfer of snapshots",
+            () -> Futures.awaitWithoutLimit(fatal.or(transfers.stop(caller)), "ending transfers"))
+        .then(
+            "closing the log",
+            () -> Futures.await(fatal.or(raft.driver().closeLog(caller)), "closing the log"));
+  }
+
+  /** Closes engines and log on this thread, since their own may have failed. */
+  private void abandonStorage(CloseSequence closing) {
+    closing
+        .then("ending the threads of log and engine", loops::closeWriters)
+        .then("closing the engines", Check.present(snapshots, "not built")::abandon)
+        .then("closing the log", () -> storage.log().close(false));
+  }
+
+  /** The member's share of the process. */
+  Resources resources() {
+    return host.resources();
+  }
+
+  Hooks hooks() {
+    return host.hooks();
+  }
+
   public NodeConfig config() {
     return config;
   }
 
-  FatalHandler fatal() {
+  FirstFault fatal() {
     return fatal;
   }
 

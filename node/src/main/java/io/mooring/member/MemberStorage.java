@@ -14,6 +14,7 @@ import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
+import io.mooring.log.FileStore;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;
@@ -47,6 +48,7 @@ public final class MemberStorage {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
+  private final Host host;
   private final DataDirectory directory;
   private final EngineEvents engineEvents;
   private final PinRegistry pins;
@@ -55,12 +57,14 @@ public final class MemberStorage {
   private final Bootstrap bootstrap;
 
   private MemberStorage(
+      Host host,
       DataDirectory directory,
       EngineEvents engineEvents,
       PinRegistry pins,
       MvccEngine engine,
       SegmentLog log,
       Bootstrap bootstrap) {
+    this.host = host;
     this.directory = directory;
     this.engineEvents = engineEvents;
     this.bootstrap = bootstrap;
@@ -80,6 +84,7 @@ public final class MemberStorage {
    */
   static MemberStorage open(
       NodeConfig given,
+      Host host,
       UnaryOperator<NodeConfig> discovery,
       ClusterProbe probe,
       Loop files,
@@ -101,8 +106,9 @@ public final class MemberStorage {
     SegmentLog log = null;
     try {
       PinRegistry pins = new PinRegistry();
-      LogConfig logConfig = logConfig(directory);
-      RealFileStore logFiles = new RealFileStore(directory.log(), config.disk().syncs());
+      LogConfig logConfig = logConfig(directory).withSegmentBytes(host.logSegmentBytes());
+      FileStore logFiles =
+          host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
       SegmentLog.checkOwner(logFiles, logConfig);
       directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
       long storeBytes = directory.engines().liveBytes();
@@ -120,11 +126,11 @@ public final class MemberStorage {
       }
       directory.seal();
       directory.warnIfShared();
-      return new MemberStorage(directory, events, pins, engine, log, bootstrap);
+      return new MemberStorage(host, directory, events, pins, engine, log, bootstrap);
     } catch (IOException | LogException | EngineException e) {
       close(log, engine, directory);
       throw new StartException("data-dir: " + directory.root() + ": " + e.getMessage());
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | LinkageError e) {
       close(log, engine, directory);
       throw e;
     }
@@ -171,7 +177,7 @@ public final class MemberStorage {
   }
 
   private static SegmentLog openLog(
-      DataDirectory directory, RealFileStore store, LogConfig config, MvccEngine engine, Loop files)
+      DataDirectory directory, FileStore store, LogConfig config, MvccEngine engine, Loop files)
       throws IOException {
     boolean created = directory.fresh() && !SegmentLog.exists(store);
     return created
@@ -209,7 +215,7 @@ public final class MemberStorage {
    * @param setBytes value of the setting, see {@link SpaceQuota#of}
    */
   SpaceQuota quota(long setBytes) {
-    return SpaceQuota.of(setBytes, provider());
+    return SpaceQuota.of(setBytes, provider(), host.resources());
   }
 
   /** Events of the engine's background work. */
@@ -224,12 +230,12 @@ public final class MemberStorage {
 
   /** The disk that holds the engine. Blocks. */
   DiskSpace.Disk engineDisk() {
-    return DiskSpace.Disk.of(directory.root().resolve("member"));
+    return host.hooks().disk(DiskSpace.Disk.of(directory.root().resolve("member")));
   }
 
   /** The disk that holds the log. Blocks. */
   DiskSpace.Disk logDisk() {
-    return DiskSpace.Disk.of(directory.log());
+    return host.hooks().disk(DiskSpace.Disk.of(directory.log()));
   }
 
   /** Where temporary files may be created; they are deleted as soon as they are open. */

@@ -32,6 +32,7 @@ public final class Node implements AutoCloseable {
 
   private final MemberCore core;
   private final Readers readers;
+  private final BackgroundTasks tasks;
   private final Runnable stopBackground;
   private final Runnable closeMetrics;
   private final Logins logins;
@@ -42,12 +43,14 @@ public final class Node implements AutoCloseable {
   Node(
       MemberCore core,
       Readers readers,
+      BackgroundTasks tasks,
       Runnable stopBackground,
       Runnable closeMetrics,
       Logins logins,
       ClientServer clients) {
     this.core = core;
     this.readers = readers;
+    this.tasks = tasks;
     this.stopBackground = stopBackground;
     this.closeMetrics = closeMetrics;
     this.logins = logins;
@@ -74,10 +77,24 @@ public final class Node implements AutoCloseable {
    */
   public static Node start(
       NodeConfig config, FatalHandler fatal, Consumer<Runnable> checked, Runnable removed) {
+    return start(config, Host.process(fatal, removed), core -> checked.accept(core::abort));
+  }
+
+  /**
+   * Starts a member with a share of the process.
+   *
+   * @param checked called once on this thread, before the log is replayed
+   */
+  static Node start(NodeConfig config, Host host, Consumer<MemberCore> checked) {
+    FirstFault fatal = new FirstFault(host.fatal());
     MemberTls tls = MemberTls.open(config);
     ListenAddresses.checkFree(config.urls());
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
-    Loops loops = Loops.start(new ClientConnections(Assembly.connectionSettings(config)), fatal);
+    Loops loops =
+        Loops.start(
+            new ClientConnections(Assembly.connectionSettings(config, host.resources())),
+            host,
+            fatal);
     SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     MemberStorage storage = null;
     MemberCore core;
@@ -85,20 +102,29 @@ public final class Node implements AutoCloseable {
       storage =
           MemberStorage.open(
               config,
+              host,
               given -> RegistryDiscovery.resolve(dns.resolve(given)),
               ClusterProbe.overPeerUrls(loops, tls.peers()),
               loops.files(),
               fatal);
-      core = new MemberCore(config, fatal, loops, tls, storage, removed);
-    } catch (RuntimeException e) {
+      core = new MemberCore(config, host, fatal, loops, tls, storage);
+    } catch (RuntimeException | LinkageError e) {
       if (storage != null) {
         storage.close();
       }
       loops.close();
       throw e;
     }
-    checked.accept(core::abort);
+    checked.accept(core);
     return new Assembly(core, tokenKeys).start();
+  }
+
+  MemberCore core() {
+    return core;
+  }
+
+  BackgroundTasks tasks() {
+    return tasks;
   }
 
   /** Returns whether the member is deleting very many keys. */
@@ -121,6 +147,17 @@ public final class Node implements AutoCloseable {
    */
   @Override
   public void close() {
+    stop(this::transferLeadership);
+  }
+
+  /** Stops the member as clients and other members see a process die: connections just end. */
+  void kill() {
+    core.loops().connections().closeAll();
+    core.abort();
+    stop(() -> {});
+  }
+
+  private void stop(Runnable handOver) {
     if (closed) {
       return;
     }
@@ -132,7 +169,7 @@ public final class Node implements AutoCloseable {
         .then("ending the threads for logins", logins::close)
         .then("closing the metrics listeners", closeMetrics)
         .then("stopping the periodic tasks", stopBackground)
-        .then("transferring leadership", this::transferLeadership)
+        .then("transferring leadership", handOver)
         .then("closing the member", () -> core.close(readers::close))
         .end();
   }
@@ -155,7 +192,9 @@ public final class Node implements AutoCloseable {
     Loop caller = core.loops().caller();
     long deadlineNs = caller.nowNs() + core.config().timing().electionTimeoutNs();
     try {
-      Futures.await(raft.transfer(caller, successor.get(), deadlineNs), "transferring leadership");
+      Futures.await(
+          core.fatal().or(raft.transfer(caller, successor.get(), deadlineNs)),
+          "transferring leadership");
       LOG.info("leadership transferred to {}", core.names().of(successor.get()));
     } catch (EtcdException e) {
       LOG.warn(

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,7 @@ public final class PeerNetwork {
   private final Map<Long, List<URI>> guests = new ConcurrentHashMap<>();
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
+  private volatile LongPredicate isCut = memberId -> false;
   private volatile boolean closed;
 
   /**
@@ -156,6 +158,16 @@ public final class PeerNetwork {
   /** Adapts the links to the current members. Any thread; the last call wins. */
   public void update(PeerAddresses current) {
     addresses = current;
+    loop.execute(this::updateLinks);
+  }
+
+  /**
+   * Sends nothing more to some members, as a test asks for: they lose their link, which also
+   * carries a reverse stream, and get no calls. Any thread; to be called again when the set
+   * changes.
+   */
+  public void cut(LongPredicate members) {
+    isCut = members;
     loop.execute(this::updateLinks);
   }
 
@@ -251,6 +263,7 @@ public final class PeerNetwork {
     wanted.putAll(current.urls());
     Set<Long> members = Set.copyOf(wanted.keySet());
     peerLoop.execute(() -> snapshots.retainMembers(members));
+    wanted.keySet().removeIf(isCut::test);
     links
         .entrySet()
         .removeIf(
@@ -358,6 +371,9 @@ public final class PeerNetwork {
   @Nullable List<URI> callUrls(long memberId) {
     List<URI> listed = addresses.urls().get(memberId);
     PeerLink link = links.get(memberId);
+    if (link == null && isCut.test(memberId)) {
+      return null;
+    }
     List<URI> movedTo = link == null ? null : link.movedTo();
     return listed == null || movedTo == null ? listed : movedTo;
   }

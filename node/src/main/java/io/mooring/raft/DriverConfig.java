@@ -2,6 +2,7 @@ package io.mooring.raft;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.raft.core.RaftConfig;
 
@@ -57,10 +58,15 @@ public record DriverConfig(
    * @param electionTimeoutNs determines the request timeout, by {@link TimeoutPolicy}
    */
   public static DriverConfig of(
-      RaftConfig core, long processEpoch, int maxEntryBytes, long tickNs, long electionTimeoutNs) {
+      Resources resources,
+      RaftConfig core,
+      long processEpoch,
+      int maxEntryBytes,
+      long tickNs,
+      long electionTimeoutNs) {
     long waitingBytes =
         Math.max(
-            Limits.smaller(Limits.WAITING_WRITE_BYTES, Limits.WAITING_WRITE_BYTES_HEAP_PART),
+            resources.smaller(Limits.WAITING_WRITE_BYTES, Limits.WAITING_WRITE_BYTES_HEAP_PART),
             2L * maxEntryBytes);
     return new DriverConfig(
         core,

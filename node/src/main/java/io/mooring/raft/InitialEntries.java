@@ -23,7 +23,8 @@ import java.util.List;
  */
 public final class InitialEntries {
 
-  private static final long FIRST_TERM = 1;
+  /** The term of the founding entry, in which no member leads. */
+  public static final long FIRST_TERM = 1;
 
   private InitialEntries() {}
 

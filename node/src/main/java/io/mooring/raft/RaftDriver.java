@@ -379,6 +379,16 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     report(core -> core.reportSeemsDown(memberId));
   }
 
+  /** Starts an election now, unless a term is over or has a leader. Any thread. */
+  public void campaignIn(long term) {
+    report(
+        core -> {
+          if (core.softState().term() == term && core.softState().leaderId() == 0) {
+            core.campaign();
+          }
+        });
+  }
+
   private void report(Consumer<Raft> event) {
     inTurn(
         () -> {
@@ -871,6 +881,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     } catch (Throwable e) {
       stopped = true;
       fatal.fatal("raft", e);
+      stopPromises.forEach(Promise::tryComplete);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.mooring.read;
 
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -24,9 +25,9 @@ public final class Readers implements ReaderPool, AutoCloseable {
   private final ThreadPoolExecutor pool;
 
   /** Starts the threads, with a queue that may take an eighth of the heap. */
-  public static Readers of(int threadCount) {
+  public static Readers of(Resources resources, int threadCount) {
     return new Readers(
-        threadCount, Limits.countInHeap(Limits.WAITING_READS_HEAP_PART, WAITING_READ_BYTES));
+        threadCount, resources.countInHeap(Limits.WAITING_READS_HEAP_PART, WAITING_READ_BYTES));
   }
 
   /**

@@ -6,6 +6,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -58,8 +59,8 @@ public final class ReplyBudget {
   }
 
   /** Creates a budget of a quarter of the heap. */
-  public static ReplyBudget ofHeap() {
-    return new ReplyBudget(Limits.ofHeap(Limits.REPLY_BYTES_HEAP_PART));
+  public static ReplyBudget ofHeap(Resources resources) {
+    return new ReplyBudget(resources.ofHeap(Limits.REPLY_BYTES_HEAP_PART));
   }
 
   /**

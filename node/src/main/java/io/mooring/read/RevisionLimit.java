@@ -13,6 +13,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseRows;
@@ -53,8 +54,8 @@ public final class RevisionLimit {
   }
 
   /** Creates the limit of a member in production. */
-  public static RevisionLimit ofHeap(ReaderPool readers) {
-    return new RevisionLimit(Limits.ofHeap(Limits.REVISION_BYTES_HEAP_PART), readers);
+  public static RevisionLimit ofHeap(Resources resources, ReaderPool readers) {
+    return new RevisionLimit(resources.ofHeap(Limits.REVISION_BYTES_HEAP_PART), readers);
   }
 
   /** The limit in bytes. */

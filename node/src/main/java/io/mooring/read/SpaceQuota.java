@@ -1,6 +1,7 @@
 package io.mooring.read;
 
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.base.Resources;
 import io.mooring.machine.View;
 
 /**
@@ -23,9 +24,9 @@ public record SpaceQuota(long bytes, boolean ofHeap) {
    *
    * @param setBytes the user's setting: 0 for the default, negative for no quota
    */
-  public static SpaceQuota of(long setBytes, EngineProvider engine) {
+  public static SpaceQuota of(long setBytes, EngineProvider engine, Resources resources) {
     return setBytes == 0
-        ? new SpaceQuota(engine.defaultQuotaBytes(Runtime.getRuntime().maxMemory()), true)
+        ? new SpaceQuota(engine.defaultQuotaBytes(resources.heapBytes()), true)
         : new SpaceQuota(Math.max(0, setBytes), false);
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.read;
 
+import io.mooring.base.Resources;
 import io.mooring.machine.View;
 import java.util.function.LongSupplier;
 
@@ -11,8 +12,9 @@ import java.util.function.LongSupplier;
  *
  * @param spareDiskBytes by how much the engine's files may grow until the disk counts as full;
  *     {@link Long#MAX_VALUE} if the file system does not say
+ * @param resources their heap limits a store that lives on it
  */
-public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes) {
+public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes, Resources resources) {
 
   /** The {@link #limitBytes} without a quota on a disk of unknown size. */
   public static final long UNKNOWN = 0;
@@ -28,7 +30,7 @@ public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes) {
             ? Long.MAX_VALUE
             : StoreFigures.of(view).allocatedBytes() + spareBytes;
     if (view.engine().base().heapResident()) {
-      return Math.min(diskBytes, Runtime.getRuntime().maxMemory());
+      return Math.min(diskBytes, resources.heapBytes());
     }
     return diskBytes == Long.MAX_VALUE ? UNKNOWN : diskBytes;
   }

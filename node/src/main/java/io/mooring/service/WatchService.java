@@ -7,6 +7,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
@@ -59,12 +60,12 @@ public final class WatchService {
   public record Bounds(int streamResponses, long streamBytes, long totalBytes, long leaderCheckNs) {
 
     /** Divides an eighth of the heap between the client loops. */
-    public static Bounds of(int loopCount, long leaderCheckNs) {
-      long heapBytes = Limits.ofHeap(Limits.WATCH_RESPONSE_BYTES_HEAP_PART);
+    public static Bounds of(Resources resources, long leaderCheckNs) {
+      long heapBytes = resources.ofHeap(Limits.WATCH_RESPONSE_BYTES_HEAP_PART);
       return new Bounds(
           Limits.WATCH_RESPONSES,
           Limits.WATCH_RESPONSE_BYTES,
-          Math.max(16L << 20, heapBytes / loopCount),
+          Math.max(16L << 20, heapBytes / resources.processors()),
           leaderCheckNs);
     }
   }

@@ -6,6 +6,7 @@ import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.ViewSnapshot;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
@@ -51,6 +52,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   private final Executor readers;
   private final ApplyDriver apply;
   private volatile long bytesPerSecond = Limits.SNAPSHOT_SEND_RATE_BYTES;
+  private volatile long readAheadBytes = Limits.READ_AHEAD_BYTES;
 
   /** When the rate allows the next chunk of any transfer. The transfer loop's. */
   private long nextChunkNs;
@@ -60,6 +62,11 @@ final class OutgoingSnapshot implements SnapshotSource {
     this.readers = readers;
     this.apply = apply;
     this.nextChunkNs = work.nowNs();
+  }
+
+  /** See {@link SnapshotService#fitInto}. */
+  void fitInto(Resources resources) {
+    readAheadBytes = resources.smaller(Limits.READ_AHEAD_BYTES, Limits.READ_AHEAD_BYTES_HEAP_PART);
   }
 
   /** See {@link SnapshotService#limitSendRate}. */
@@ -132,8 +139,7 @@ final class OutgoingSnapshot implements SnapshotSource {
               new Configuration(members.voters(), List.of(), members.learners()));
       // All data is sent, and a few bytes more with each record.
       this.leastBytes = frozen.snapshot().state().logicalBytes();
-      long maxBytes = Limits.smaller(Limits.READ_AHEAD_BYTES, Limits.READ_AHEAD_BYTES_HEAP_PART);
-      this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, maxBytes);
+      this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, readAheadBytes);
       this.deadlineNs = work.nowNs() + PIN_NS;
       work.timer(PIN_NS, this::checkDeadline);
     }

@@ -4,6 +4,7 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.base.Check;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Membership;
@@ -133,6 +134,11 @@ public final class SnapshotService implements SnapshotTransport {
     outgoing.limitRate(bytesPerSecond);
   }
 
+  /** Lowers what an outgoing snapshot reads ahead if the heap is small. */
+  public void fitInto(Resources resources) {
+    outgoing.fitInto(resources);
+  }
+
   /** Counters and times of installed snapshots, for metrics. */
   public InstallMeter meter() {
     return meter;
@@ -232,15 +238,28 @@ public final class SnapshotService implements SnapshotTransport {
     Promise<Void> promise = caller.promise();
     work.execute(
         () -> {
-          stopped = true;
-          incoming.stop();
-          List.copyOf(retired).forEach(this::deleteRetired);
-          if (loaded != null) {
-            loaded.engine().close(); // the next start decides whether to use or to delete it
-          }
+          closeStandbyEngines();
           promise.tryComplete();
         });
     return promise.future();
+  }
+
+  /** Closes all engines, the live one too. After a fatal fault, once their threads have ended. */
+  public void abandon() {
+    try {
+      closeStandbyEngines();
+    } finally {
+      live.close();
+    }
+  }
+
+  private void closeStandbyEngines() {
+    stopped = true;
+    incoming.stop();
+    List.copyOf(retired).forEach(this::deleteRetired);
+    if (loaded != null) {
+      loaded.engine().close(); // the next start decides whether to use or to delete it
+    }
   }
 
   private void retire(StandbyEngine replaced, long retainNs) {

@@ -2,6 +2,7 @@ package io.mooring.watch;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -23,8 +24,8 @@ public final class ResponseMemory {
   }
 
   /** Creates the limit of a member in production. */
-  public static ResponseMemory ofHeap() {
-    return new ResponseMemory(Limits.ofHeap(Limits.LARGE_WATCH_RESPONSES_HEAP_PART));
+  public static ResponseMemory ofHeap(Resources resources) {
+    return new ResponseMemory(resources.ofHeap(Limits.LARGE_WATCH_RESPONSES_HEAP_PART));
   }
 
   /** The limit in bytes. */

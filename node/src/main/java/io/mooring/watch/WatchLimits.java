@@ -2,6 +2,7 @@ package io.mooring.watch;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 
 /**
  * Limits of watching, per stream or per hub.
@@ -60,13 +61,16 @@ public record WatchLimits(
    * @param maxRequestBytes largest request of a client; as in etcd, fragments are 512 KiB larger
    */
   public static WatchLimits of(
-      WatcherMemory watcherMemory, int maxRequestBytes, long progressNotifyNs) {
+      Resources resources,
+      WatcherMemory watcherMemory,
+      int maxRequestBytes,
+      long progressNotifyNs) {
     return new WatchLimits(
         watcherMemory,
         maxRequestBytes + Limits.MESSAGE_OVERHEAD_BYTES,
         progressNotifyNs,
         1024,
-        Limits.smaller(32L << 20, 16),
+        resources.smaller(32L << 20, 16),
         8192,
         4L << 20,
         4096,
@@ -74,8 +78,8 @@ public record WatchLimits(
         1000,
         1L << 20,
         20_000,
-        Limits.smaller(Limits.WATCH_REVISION_BYTES, Limits.WATCH_REVISION_BYTES_HEAP_PART),
-        Limits.countInHeap(32, Long.BYTES),
+        resources.smaller(Limits.WATCH_REVISION_BYTES, Limits.WATCH_REVISION_BYTES_HEAP_PART),
+        resources.countInHeap(32, Long.BYTES),
         2);
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.watch;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -23,8 +24,8 @@ public final class WatcherMemory {
   }
 
   /** Creates a limit of a quarter of the heap: a million watchers in 2 GB. */
-  public static WatcherMemory ofHeap() {
-    return new WatcherMemory(Limits.ofHeap(Limits.WATCHERS_HEAP_PART));
+  public static WatcherMemory ofHeap(Resources resources) {
+    return new WatcherMemory(resources.ofHeap(Limits.WATCHERS_HEAP_PART));
   }
 
   /** Reserves the memory of a watcher; false when it exceeds the limit. */

@@ -2,6 +2,7 @@ package io.mooring.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.Resources;
 import io.mooring.net.http.DirectConsensus;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
@@ -23,7 +24,8 @@ class StoreScansTest {
   void aReaderThreadClosesTheSnapshot(@TempDir Path directory) throws Exception {
     try (DirectConsensus member = new DirectConsensus(directory)) {
       StoreScans scans =
-          new StoreScans(task -> !readersBusy && reads.add(task), member.pins(), directory);
+          new StoreScans(
+              Resources.PROCESS, task -> !readersBusy && reads.add(task), member.pins(), directory);
       Future<OutgoingDatabase> opened = scans.database(loop, member.view(), "3.7.0", () -> false);
       while (!opened.isComplete()) {
         read();
@@ -46,7 +48,7 @@ class StoreScansTest {
   void theErrorSaysWhyASnapshotEnds(@TempDir Path directory) throws Exception {
     Future<OutgoingDatabase> opened;
     try (DirectConsensus member = new DirectConsensus(directory)) {
-      StoreScans scans = new StoreScans(reads::add, member.pins(), directory);
+      StoreScans scans = new StoreScans(Resources.PROCESS, reads::add, member.pins(), directory);
       opened = scans.database(loop, member.view(), "3.7.0", () -> false);
       while (!opened.isComplete()) {
         read();

@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.Resources;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -17,6 +18,7 @@ class ConsensusSettingsTest {
     return ConsensusSettings.of(
         NodeConfig.read(
             Settings.resolve(CommandLineParser.parse(flags).flags(), Map.of()), Set.of("lmdb")),
+        Resources.PROCESS,
         7);
   }
 

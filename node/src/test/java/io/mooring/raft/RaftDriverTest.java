@@ -7,6 +7,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Resources;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
@@ -50,7 +51,9 @@ class RaftDriverTest {
   void boundsTheMessagesThatWaitForATurnByTheHeap() {
     RaftLimits limits = h.config.core().limits().within(64 << 20);
     RaftConfig core = new RaftConfig(RaftFixture.MEMBER, 10, 1, true, limits);
-    h.config = DriverConfig.of(core, 0, 2_000, RaftFixture.SECOND_NS / 10, RaftFixture.SECOND_NS);
+    h.config =
+        DriverConfig.of(
+            Resources.PROCESS, core, 0, 2_000, RaftFixture.SECOND_NS / 10, RaftFixture.SECOND_NS);
     h.serve();
     assertThat(h.driver.received(List.of(), 4 << 20)).isTrue();
     assertThat(h.driver.received(List.of(), 4 << 20)).isFalse();

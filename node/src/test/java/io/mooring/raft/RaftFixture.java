@@ -1,6 +1,7 @@
 package io.mooring.raft;
 
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Resources;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogFixture;
 import io.mooring.log.LogWriter;
@@ -69,7 +70,8 @@ final class RaftFixture {
             .with(RaftLimits::retainedBytes, 0)
             .build();
     RaftConfig core = new RaftConfig(memberId, 10, 1, true, limits);
-    return ConfigBuilder.from(DriverConfig.of(core, 0, 2_000, SECOND_NS / 10, SECOND_NS))
+    return ConfigBuilder.from(
+            DriverConfig.of(Resources.PROCESS, core, 0, 2_000, SECOND_NS / 10, SECOND_NS))
         .with(DriverConfig::retainedEntries, 5)
         .build();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.View;
@@ -33,7 +34,9 @@ class RaftMeterTest {
   private final RaftMeter meter = new RaftMeter();
   private final ReadQueue reads =
       new ReadQueue(
-          DriverConfig.of(RaftConfig.of(1), 0, 1_000, SECOND_NS / 10, SECOND_NS), replies, meter);
+          DriverConfig.of(Resources.PROCESS, RaftConfig.of(1), 0, 1_000, SECOND_NS / 10, SECOND_NS),
+          replies,
+          meter);
 
   private final Raft core =
       new Raft(

@@ -3,6 +3,7 @@ package io.mooring.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.base.Resources;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
@@ -29,7 +30,7 @@ class WriteTimeoutReasonTest {
 
   private final WriteTimeoutReason timeoutReason =
       new WriteTimeoutReason(
-          DriverConfig.of(RaftConfig.of(1), 0, 1_000, SECOND_NS / 10, SECOND_NS),
+          DriverConfig.of(Resources.PROCESS, RaftConfig.of(1), 0, 1_000, SECOND_NS / 10, SECOND_NS),
           new RaftTransport() {
             @Override
             public void send(List<Message> messages) {}

@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Resources;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.OpenAccess;
@@ -57,7 +58,9 @@ class LargeWatchResponsesTest {
   @BeforeEach
   void start() {
     WatchLimits limits =
-        ConfigBuilder.from(WatchLimits.of(WatcherMemory.ofHeap(), 1, 600 * SECOND_NS))
+        ConfigBuilder.from(
+                WatchLimits.of(
+                    Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1, 600 * SECOND_NS))
             .with(WatchLimits::fragmentBytes, PART_BYTES)
             .with(WatchLimits::sliceBytes, PART_BYTES)
             .with(WatchLimits::revisionBytes, PART_BYTES)

@@ -14,6 +14,7 @@ import io.mooring.api.internalpb.AuthState;
 import io.mooring.api.internalpb.UserRecord;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Resources;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.mvcc.KeyRange;
@@ -67,7 +68,14 @@ class WatchServiceTest {
   @BeforeEach
   void start() {
     world =
-        new HubWorld(7, directory, WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600 * CHECK_NS));
+        new HubWorld(
+            7,
+            directory,
+            WatchLimits.of(
+                Resources.PROCESS,
+                WatcherMemory.ofHeap(Resources.PROCESS),
+                1 << 20,
+                600 * CHECK_NS));
     world.compacts = false;
   }
 

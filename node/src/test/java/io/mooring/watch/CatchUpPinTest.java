@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Resources;
 import io.mooring.simulated.ConfigBuilder;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -27,7 +28,13 @@ class CatchUpPinTest {
   void writeHistory() {
     world =
         new HubWorld(
-            7, directory, WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600 * SECOND_NS));
+            7,
+            directory,
+            WatchLimits.of(
+                Resources.PROCESS,
+                WatcherMemory.ofHeap(Resources.PROCESS),
+                1 << 20,
+                600 * SECOND_NS));
     write(200);
     assertThat(world.compactRevision).as("the seed compacts").isPositive();
   }
@@ -115,7 +122,12 @@ class CatchUpPinTest {
   }
 
   private static WatchLimits shortSlices() {
-    return ConfigBuilder.from(WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600 * SECOND_NS))
+    return ConfigBuilder.from(
+            WatchLimits.of(
+                Resources.PROCESS,
+                WatcherMemory.ofHeap(Resources.PROCESS),
+                1 << 20,
+                600 * SECOND_NS))
         .with(WatchLimits::sliceRevisions, 3)
         .build();
   }

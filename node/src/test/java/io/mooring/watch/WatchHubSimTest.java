@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
+import io.mooring.base.Resources;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
@@ -92,7 +93,8 @@ class WatchHubSimTest {
     }
 
     private WatchLimits limits() {
-      return ConfigBuilder.from(WatchLimits.of(new WatcherMemory(20_000), 1, 50_000_000))
+      return ConfigBuilder.from(
+              WatchLimits.of(Resources.PROCESS, new WatcherMemory(20_000), 1, 50_000_000))
           .with(WatchLimits::fragmentBytes, 1 + random.nextInt(400))
           .with(WatchLimits::maxQueuedBatches, 1 + random.nextInt(4))
           .with(WatchLimits::maxQueuedBytes, 200 + random.nextInt(5000))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Resources;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
@@ -32,7 +33,10 @@ class WatchSessionTest {
 
   @BeforeEach
   void open() {
-    open(WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 10 * MINUTE_NS), Integer.MAX_VALUE);
+    open(
+        WatchLimits.of(
+            Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, 10 * MINUTE_NS),
+        Integer.MAX_VALUE);
   }
 
   private void open(WatchLimits limits, int capacity) {
@@ -194,7 +198,9 @@ class WatchSessionTest {
   @Test
   @Covers("B33")
   void onlyMemoryLimitsTheNumberOfWatchers() {
-    open(WatchLimits.of(new WatcherMemory(1_500), 1 << 20, 10 * MINUTE_NS), Integer.MAX_VALUE);
+    open(
+        WatchLimits.of(Resources.PROCESS, new WatcherMemory(1_500), 1 << 20, 10 * MINUTE_NS),
+        Integer.MAX_VALUE);
     after(() -> session.create(spec(1, 0)));
     after(() -> session.create(spec(2, 0)));
     after(() -> session.create(spec(3, 0)));
@@ -240,7 +246,9 @@ class WatchSessionTest {
   @Covers("P12")
   void responsesAreSplitOnlyOnRequest() {
     open(
-        ConfigBuilder.from(WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, MINUTE_NS))
+        ConfigBuilder.from(
+                WatchLimits.of(
+                    Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, MINUTE_NS))
             .with(WatchLimits::fragmentBytes, 300)
             .build(),
         Integer.MAX_VALUE);
@@ -264,7 +272,10 @@ class WatchSessionTest {
   @Test
   @Covers({"O1", "O2", "W5"})
   void tenThousandWatchersOfOneKeyOnASlowStreamMissNothing() {
-    open(WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 10 * MINUTE_NS), 1024);
+    open(
+        WatchLimits.of(
+            Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, 10 * MINUTE_NS),
+        1024);
     int count = 10_000;
     for (int i = 0; i < count; i++) {
       onLoop(() -> session.create(spec(0, 0)));
@@ -306,7 +317,12 @@ class WatchSessionTest {
   @Test
   void aStreamThatClosesDuringAWriteLeavesNoWatcher() {
     open(
-        ConfigBuilder.from(WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 10 * MINUTE_NS))
+        ConfigBuilder.from(
+                WatchLimits.of(
+                    Resources.PROCESS,
+                    WatcherMemory.ofHeap(Resources.PROCESS),
+                    1 << 20,
+                    10 * MINUTE_NS))
             .with(WatchLimits::liveFanOut, 1)
             .build(),
         Integer.MAX_VALUE);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.testing.Covers;
 import io.mooring.apply.EventBatch;
+import io.mooring.base.Resources;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
@@ -182,7 +183,9 @@ class WatchStormTest {
   }
 
   private HubWorld world() {
-    WatchLimits limits = WatchLimits.of(WatcherMemory.ofHeap(), 1 << 20, 600_000_000_000L);
+    WatchLimits limits =
+        WatchLimits.of(
+            Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, 600_000_000_000L);
     return new HubWorld(11, directory.resolve("world-" + worlds++), limits);
   }
 

@@ -1,11 +1,10 @@
 package io.mooring.cli.process;
 
-import io.mooring.api.storage.EngineException;
 import io.mooring.base.Check;
 import io.mooring.base.StartException;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
-import io.mooring.log.LogException;
+import io.mooring.member.FatalReason;
 import io.mooring.member.Node;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.MemberFolder;
@@ -210,33 +209,5 @@ public final class MemberProcess {
 
   private static String join(List<java.net.URI> urls) {
     return String.join(", ", urls.stream().map(java.net.URI::toString).toList());
-  }
-
-  /**
-   * Why a member cannot go on, for the last line of its log. The failure that an operator can
-   * repair, such as a full disk, is often the cause of another exception.
-   *
-   * @param text the reason and, if there is one, the remedy
-   * @param defect whether the stack trace is needed to understand the failure
-   */
-  record FatalReason(String text, boolean defect) {
-
-    /**
-     * Returns the reason of a failure.
-     *
-     * @param where the component that has failed
-     */
-    static FatalReason of(String where, Throwable thrown) {
-      for (@Nullable Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-        if (cause instanceof EngineException fault) {
-          return new FatalReason(
-              String.valueOf(fault.getMessage()), fault.kind() != EngineException.Kind.FULL);
-        }
-        if (cause instanceof LogException fault) {
-          return new FatalReason(String.valueOf(fault.getMessage()), fault.getCause() == null);
-        }
-      }
-      return new FatalReason("defect in " + where + ": " + thrown, true);
-    }
   }
 }

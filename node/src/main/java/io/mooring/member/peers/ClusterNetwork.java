@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,6 +191,11 @@ public final class ClusterNetwork
   @Override
   public String name(long memberId) {
     return core.names().of(memberId);
+  }
+
+  /** See {@link PeerNetwork#cut}. */
+  public void cut(LongPredicate members) {
+    network.cut(members);
   }
 
   /** Answers the requests of other members, some of them only while this member leads. */

@@ -23,7 +23,7 @@ public final class HostResolver {
 
   /**
    * Asks the operating system, which applies {@code nsswitch.conf}, the hosts file and {@code
-   * resolv.conf}. {@link JdkSettings} turns off the cache of the JDK in between.
+   * resolv.conf}. The server turns off the cache of the JDK in between.
    */
   public static final HostResolver SYSTEM =
       new HostResolver(name -> List.of(InetAddress.getAllByName(name)));
@@ -45,7 +45,7 @@ public final class HostResolver {
       new ThreadPoolExecutor(
           0,
           MAX_LOOKUPS,
-          10,
+          0, // no idle thread outlives a member inside another program
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
           task -> {

@@ -153,7 +153,7 @@ final class MessageReader {
   void endShare() {
     if (share != null) {
       if (!share.granted()) {
-        stream.connection().extendWindow(-2 * Limits.streamWindowBytes());
+        stream.connection().extendWindow(-2 * stream.connection().streamWindowBytes());
       }
       share.close();
       share = null;
@@ -202,12 +202,12 @@ final class MessageReader {
       beginBody(length);
     } else {
       // The waiting bytes occupy the window of the connection, which other calls need.
-      stream.connection().extendWindow(2 * Limits.streamWindowBytes());
+      stream.connection().extendWindow(2 * stream.connection().streamWindowBytes());
     }
   }
 
   private void granted(int length) {
-    stream.connection().extendWindow(-2 * Limits.streamWindowBytes());
+    stream.connection().extendWindow(-2 * stream.connection().streamWindowBytes());
     beginBody(length);
     read(Unpooled.EMPTY_BUFFER, false);
   }

@@ -5,6 +5,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -50,11 +51,12 @@ public final class RequestBudget {
   }
 
   /** Creates the budget of a member, which depends on its heap. */
-  public static RequestBudget ofHeap(int maxMessageBytes) {
+  public static RequestBudget ofHeap(Resources resources, int maxMessageBytes) {
     return new RequestBudget(
         maxMessageBytes,
-        Limits.smaller(Limits.LARGE_REQUEST_BYTES, Limits.LARGE_REQUEST_BYTES_HEAP_PART),
-        Limits.countInHeap(Limits.WAITING_REQUEST_BYTES_HEAP_PART, Limits.streamWindowBytes()));
+        resources.smaller(Limits.LARGE_REQUEST_BYTES, Limits.LARGE_REQUEST_BYTES_HEAP_PART),
+        resources.countInHeap(
+            Limits.WAITING_REQUEST_BYTES_HEAP_PART, resources.streamWindowBytes()));
   }
 
   /** The size of the largest message, after decompression. */

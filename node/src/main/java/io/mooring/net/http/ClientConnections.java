@@ -2,6 +2,7 @@ package io.mooring.net.http;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.net.http2.ServerConnection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -17,10 +18,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +58,7 @@ public final class ClientConnections {
 
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
+  private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
   private final AtomicInteger streams = new AtomicInteger();
   private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
 
@@ -82,14 +86,14 @@ public final class ClientConnections {
     public static final Settings DEFAULT =
         new Settings(
             Limits.CONNECTIONS,
-            streamsOfHeap(),
+            streamsOfHeap(Resources.PROCESS),
             TimeUnit.SECONDS.toNanos(5),
             TimeUnit.HOURS.toNanos(2),
             TimeUnit.SECONDS.toNanos(20));
 
     /** Returns how many open calls the heap has room for. */
-    public static int streamsOfHeap() {
-      return Limits.countInHeap(Limits.STREAMS_HEAP_PART, STREAM_BYTES);
+    public static int streamsOfHeap(Resources resources) {
+      return resources.countInHeap(Limits.STREAMS_HEAP_PART, STREAM_BYTES);
     }
   }
 
@@ -131,10 +135,11 @@ public final class ClientConnections {
    * Begins to count and limit the connections to these ports. The operating system and the heap may
    * permit fewer connections than the settings. Reads a file.
    */
-  public void limit(List<Integer> clientPorts) {
+  public void limit(List<Integer> clientPorts, Resources resources) {
     lowerTo(openFileLimit() - Limits.RESERVED_FILES, "the limit on open files (ulimit -n)");
     lowerTo(
-        Limits.countInHeap(Limits.CONNECTIONS_HEAP_PART, CONNECTION_BYTES), "the size of the heap");
+        resources.countInHeap(Limits.CONNECTIONS_HEAP_PART, CONNECTION_BYTES),
+        "the size of the heap");
     ports = Set.copyOf(clientPorts);
   }
 
@@ -217,9 +222,26 @@ public final class ClientConnections {
       accepted.unsafe().closeForcibly();
       return false;
     }
-    accepted.closeFuture().addListener(closed -> open.decrementAndGet());
+    channels.add(accepted);
+    accepted
+        .closeFuture()
+        .addListener(
+            closed -> {
+              channels.remove(accepted);
+              open.decrementAndGet();
+            });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
     return true;
+  }
+
+  /** Closes the open connections without a word to their clients, each in a task of its loop. */
+  public void closeAll() {
+    forEach(ClientConnections::close);
+  }
+
+  /** Visits the open connections, except those that were accepted too recently to have a loop. */
+  public void forEach(Consumer<Channel> visitor) {
+    channels.stream().filter(Channel::isRegistered).forEach(visitor);
   }
 
   private static int portOf(@Nullable SocketAddress address) {

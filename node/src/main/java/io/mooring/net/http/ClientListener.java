@@ -1,6 +1,7 @@
 package io.mooring.net.http;
 
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.net.tls.Tls;
 import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpServerOptions;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param address port 0 stands for any free port
  * @param traffic what is served there
  * @param maxConcurrentStreams the calls that one connection may have open
+ * @param streamWindowBytes see {@link Resources#streamWindowBytes}
  * @param tls null for plain connections
  * @param alsoPlain whether plain connections are served beside TLS; see {@link OptionalTls}
  */
@@ -21,6 +23,7 @@ public record ClientListener(
     SocketAddress address,
     Traffic traffic,
     int maxConcurrentStreams,
+    int streamWindowBytes,
     @Nullable Tls tls,
     boolean alsoPlain) {
 
@@ -42,6 +45,7 @@ public record ClientListener(
         SocketAddress.inetSocketAddress(port, host),
         Traffic.ALL,
         Limits.STREAMS_PER_CONNECTION,
+        Resources.PROCESS.streamWindowBytes(),
         null,
         false);
   }
@@ -59,7 +63,7 @@ public record ClientListener(
         .setInitialSettings(
             new Http2Settings()
                 .setMaxConcurrentStreams(maxConcurrentStreams)
-                .setInitialWindowSize(Limits.streamWindowBytes())
+                .setInitialWindowSize(streamWindowBytes)
                 .setMaxHeaderListSize(Limits.HEADERS_BYTES))
         .setHttp2ConnectionWindowSize(CONNECTION_WINDOW_BYTES)
         .setHttp2RstFloodMaxRstFramePerWindow(NO_RESET_LIMIT);

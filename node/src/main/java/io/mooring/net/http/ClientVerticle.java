@@ -3,7 +3,6 @@ package io.mooring.net.http;
 import static io.mooring.net.http.ClientConnections.VERTX_HANDLER;
 
 import io.mooring.base.Check;
-import io.mooring.base.Limits;
 import io.mooring.eventloop.NettyChannel;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.grpc.GrpcHandler;
@@ -135,7 +134,7 @@ final class ClientVerticle extends VerticleBase {
     ServerConnection.Settings settings =
         new ServerConnection.Settings(
             listener.maxConcurrentStreams(),
-            Limits.streamWindowBytes(),
+            listener.streamWindowBytes(),
             backend.decoder().flowController().windowSize(backend.connection().connectionStream()),
             backend.encoder().flowController().initialWindowSize());
     ServerConnection http2 =

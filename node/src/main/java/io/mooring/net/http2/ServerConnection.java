@@ -199,6 +199,11 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
+  /** What a client may send on a new stream before it is read. */
+  public int streamWindowBytes() {
+    return settings.receiveWindowBytes();
+  }
+
   /**
    * Lets the client send more bytes on all streams together, or fewer if the number is negative.
    */

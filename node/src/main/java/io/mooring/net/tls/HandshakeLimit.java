@@ -1,6 +1,7 @@
 package io.mooring.net.tls;
 
 import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
@@ -51,10 +52,9 @@ public final class HandshakeLimit {
     this.stalledNs = stalledNs;
   }
 
-  /** Returns a limit for the processors of this machine. */
-  public static HandshakeLimit ofProcessors() {
-    return new HandshakeLimit(
-        Limits.HANDSHAKES_PER_PROCESSOR * Runtime.getRuntime().availableProcessors(), STALLED_NS);
+  /** Returns a limit for the processors of a member. */
+  public static HandshakeLimit ofProcessors(Resources resources) {
+    return new HandshakeLimit(Limits.HANDSHAKES_PER_PROCESSOR * resources.processors(), STALLED_NS);
   }
 
   /** Handshakes in progress. */

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -94,7 +93,8 @@ public record PemFile(String flag, Path path) {
       boolean plain = block.type().equals("CERTIFICATE");
       if (plain || moreTypes.contains(block.type())) {
         ByteArrayInputStream der = new ByteArrayInputStream(parse("certificate", block::der));
-        Certificate parsed = parse("certificate", () -> factory().generateCertificate(der));
+        Certificate parsed =
+            parse("certificate", () -> CertificateParser.get().generateCertificate(der));
         // What OpenSSL appends to a certificate may say that it is not to be trusted.
         if (plain || der.available() == 0) {
           certificates.add((X509Certificate) parsed);
@@ -152,7 +152,7 @@ public record PemFile(String flag, Path path) {
         parse(
             "list of revoked certificates",
             () ->
-                factory()
+                CertificateParser.get()
                     .generateCRLs(
                         new ByteArrayInputStream(
                             content(contents).getBytes(StandardCharsets.ISO_8859_1)))
@@ -163,11 +163,6 @@ public record PemFile(String flag, Path path) {
       throw refuse("has no list of revoked certificates (a block BEGIN X509 CRL)");
     }
     return lists;
-  }
-
-  private static CertificateFactory factory() throws GeneralSecurityException {
-    TolerantCertificateFactory.install();
-    return CertificateFactory.getInstance(TolerantCertificateFactory.X509);
   }
 
   TlsException refuse(String rule) {

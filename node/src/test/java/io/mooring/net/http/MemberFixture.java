@@ -13,6 +13,7 @@ import io.mooring.auth.LoginPool;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.SimpleTokens;
 import io.mooring.backup.StoreScans;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
@@ -84,7 +85,7 @@ public final class MemberFixture implements AutoCloseable {
   public final FakePeers peers = new FakePeers();
   public final WireFixture wire;
   public final ReplyBudget budget;
-  public final Readers readers = Readers.of(READERS);
+  public final Readers readers = Readers.of(Resources.PROCESS, READERS);
   public final ServiceStats stats = new ServiceStats();
 
   /** The watch hub of each client loop. */
@@ -94,7 +95,7 @@ public final class MemberFixture implements AutoCloseable {
   public volatile boolean diskFull;
 
   private final ServiceLimits limits;
-  private final ResponseMemory watchResponses = ResponseMemory.ofHeap();
+  private final ResponseMemory watchResponses = ResponseMemory.ofHeap(Resources.PROCESS);
   private final StoreScans scans;
   private final LoginPool logins;
   private final PasswordHasher passwords;
@@ -107,15 +108,17 @@ public final class MemberFixture implements AutoCloseable {
   public MemberFixture(Path directory, ServiceLimits limits, long budgetBytes) throws Exception {
     this.consensus = new DirectConsensus(directory);
     this.limits = limits;
-    this.scans = new StoreScans(readers, consensus.pins(), directory);
+    this.scans = new StoreScans(Resources.PROCESS, readers, consensus.pins(), directory);
     this.budget = new ReplyBudget(budgetBytes);
     this.logins =
         LoginPool.of(
+            Resources.PROCESS,
             (where, cause) -> {
               throw new AssertionError(where, cause);
             });
     this.passwords = new PasswordHasher(logins, 4);
-    this.tokens = new SimpleTokens(consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
+    this.tokens =
+        new SimpleTokens(Resources.PROCESS, consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
     consensus.sendTokensTo(tokens::issued);
     this.wire = new WireFixture(2, this::routes, this::http);
   }
@@ -135,7 +138,8 @@ public final class MemberFixture implements AutoCloseable {
             consensus,
             access,
             hub,
-            WatchService.Bounds.of(2, ELECTION_TIMEOUT_NS),
+            WatchService.Bounds.of(
+                new Resources(Resources.PROCESS.heapBytes(), 2), ELECTION_TIMEOUT_NS),
             watchResponses));
     LeaseService leases = leases(loop, access, proposer, quota);
     EtcdRoutes.lease(routes, leases);
@@ -145,7 +149,8 @@ public final class MemberFixture implements AutoCloseable {
     EtcdRoutes.election(
         routes, new ElectionService(consensus, client, queue, proposer, ELECTION_TIMEOUT_NS));
     StoreCapacity capacity =
-        new StoreCapacity(new SpaceQuota(limits.quotaBytes(), false), () -> 1L << 30);
+        new StoreCapacity(
+            new SpaceQuota(limits.quotaBytes(), false), () -> 1L << 30, Resources.PROCESS);
     EtcdRoutes.maintenance(
         routes, new MaintenanceService(consensus, access, proposer, INFO, capacity, peers, scans));
     EtcdRoutes.cluster(
@@ -189,7 +194,10 @@ public final class MemberFixture implements AutoCloseable {
             consensus.pins(),
             new WatchResponses(INFO.clusterId(), INFO.memberId(), () -> consensus.status().term()),
             WatchLimits.of(
-                WatcherMemory.ofHeap(), limits.maxRequestBytes(), TimeUnit.MINUTES.toNanos(10)));
+                Resources.PROCESS,
+                WatcherMemory.ofHeap(Resources.PROCESS),
+                limits.maxRequestBytes(),
+                TimeUnit.MINUTES.toNanos(10)));
     hubs.add(hub);
     consensus.addEventSink(hub);
     hub.start();

@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
 import io.grpc.stub.ClientCalls;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.gateway.JsonGateway;
 import io.mooring.net.grpc.GrpcHandler;
@@ -73,7 +74,7 @@ public final class WireFixture implements AutoCloseable {
       throws Exception {
     connections = new ClientConnections(settings);
     TlsOnPlaintextDetector detector =
-        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors());
+        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors(Resources.PROCESS));
     vertx = Vertx.builder().withTransport(detector.over(Transport.NIO)).build();
     server =
         ClientServer.start(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.base.Resources;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -35,7 +36,7 @@ class HandshakeLimitTest {
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final List<Socket> silent = new ArrayList<>();
-  private HandshakeLimit handshakes = HandshakeLimit.ofProcessors();
+  private HandshakeLimit handshakes = HandshakeLimit.ofProcessors(Resources.PROCESS);
   private int port;
 
   private void listen(HandshakeLimit limit, int handshakeTimeoutMs) throws Exception {

@@ -14,6 +14,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardSettings;
 import io.mooring.lease.GuardedPrefix;
@@ -236,7 +237,8 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     RaftConfig core = new RaftConfig(member.id, 10, 1, true, limits);
     long epoch = member.random.nextLong();
     return ConfigBuilder.from(
-            DriverConfig.of(core, epoch, 1 << 20, 100 * Settings.MS, Settings.SECOND))
+            DriverConfig.of(
+                Resources.PROCESS, core, epoch, 1 << 20, 100 * Settings.MS, Settings.SECOND))
         .with(DriverConfig::maxWaiting, 10_000)
         .with(DriverConfig::retainedEntries, settings.retainedEntries())
         .with(DriverConfig::maxHeldLogBytes, settings.heldLogBytes())
@@ -289,7 +291,8 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   /** Returns limits so small that runs reach every one of them. */
   private static WatchLimits watchLimits() {
     WatcherMemory memory = new WatcherMemory(50_000);
-    return ConfigBuilder.from(WatchLimits.of(memory, 1 << 20, 5 * Settings.SECOND))
+    return ConfigBuilder.from(
+            WatchLimits.of(Resources.PROCESS, memory, 1 << 20, 5 * Settings.SECOND))
         .with(WatchLimits::maxQueuedBatches, 4)
         .with(WatchLimits::maxQueuedBytes, 20_000)
         .with(WatchLimits::recentRevisions, 20)

@@ -10,6 +10,7 @@ import io.mooring.auth.Accounts;
 import io.mooring.auth.LoginPool;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.SimpleTokens;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseReader;
@@ -56,14 +57,15 @@ class LoginStormIT {
   @Test
   @Covers("X12")
   void theEventLoopStaysFree(@TempDir Path directory) throws Exception {
-    LoginPool pool = LoginPool.of(Accounts::fatal);
+    LoginPool pool = LoginPool.of(Resources.PROCESS, Accounts::fatal);
     PasswordHasher passwords = new PasswordHasher(pool, 10);
     try (Accounts accounts = new Accounts(directory)) {
       for (String user : new String[] {"a", "b", "c"}) {
         accounts.add(user, await(passwords.hash(loop, NO_DEADLINE, user, "of " + user)));
       }
       SimpleTokens tokens =
-          new SimpleTokens(accounts.consensus, TimeUnit.MINUTES.toNanos(5), loop::nowNs);
+          new SimpleTokens(
+              Resources.PROCESS, accounts.consensus, TimeUnit.MINUTES.toNanos(5), loop::nowNs);
       accounts.consensus.sendTokensTo(tokens::issued);
       AuthService service = service(accounts, passwords, tokens);
 
@@ -123,7 +125,7 @@ class LoginStormIT {
             new HeaderWriter(1, 1, () -> 1),
             ServiceLimits.DEFAULT,
             new ServiceStats(),
-            ReplyBudget.ofHeap());
+            ReplyBudget.ofHeap(Resources.PROCESS));
     return new AuthService(accounts.consensus, access, proposer, passwords, tokens);
   }
 }

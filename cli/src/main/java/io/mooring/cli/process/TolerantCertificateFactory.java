@@ -1,4 +1,4 @@
-package io.mooring.net.tls;
+package io.mooring.cli.process;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #install} puts this factory there. It decides only what is well-formed, not what is
  * trusted.
  */
-final class TolerantCertificateFactory extends CertificateFactorySpi {
+public final class TolerantCertificateFactory extends CertificateFactorySpi {
 
-  static final String X509 = "X.509";
+  private static final String X509 = "X.509";
 
   private static final String PROVIDER = "MooringX509";
 
@@ -48,7 +48,7 @@ final class TolerantCertificateFactory extends CertificateFactorySpi {
   }
 
   /** Makes this the factory of the process. To be called before its first handshake. Any thread. */
-  static void install() {
+  public static void install() {
     if (Security.getProvider(PROVIDER) != null) {
       return;
     }

@@ -1,8 +1,9 @@
-package io.mooring.net.dial;
+package io.mooring.cli.process;
 
+import io.mooring.net.tls.CertificateParser;
 import java.security.Security;
 
-/** Settings of the JDK about host names. They exist only for the whole process. */
+/** Settings of the JDK about host names and TLS. They exist only for the whole process. */
 public final class JdkSettings {
 
   private static final String DISABLED_TLS_EXTENSIONS = "jdk.tls.server.disableExtensions";
@@ -20,5 +21,6 @@ public final class JdkSettings {
     String disabled = System.getProperty(DISABLED_TLS_EXTENSIONS, "");
     System.setProperty(
         DISABLED_TLS_EXTENSIONS, disabled.isEmpty() ? "server_name" : disabled + ",server_name");
+    CertificateParser.prepareWith(TolerantCertificateFactory::install);
   }
 }

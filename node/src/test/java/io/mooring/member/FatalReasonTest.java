@@ -1,9 +1,8 @@
-package io.mooring.cli.process;
+package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.EngineException;
-import io.mooring.cli.process.MemberProcess.FatalReason;
 import org.junit.jupiter.api.Test;
 
 class FatalReasonTest {

@@ -10,6 +10,7 @@ import static org.bouncycastle.asn1.x509.Extension.nameConstraints;
 import static org.bouncycastle.asn1.x509.Extension.policyConstraints;
 import static org.bouncycastle.asn1.x509.Extension.subjectAlternativeName;
 
+import io.mooring.cli.process.TolerantCertificateFactory;
 import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.vertx.core.Future;
@@ -46,6 +47,7 @@ import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.PolicyConstraints;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,6 +171,11 @@ class CertificateRulesTest {
     assertThat(connects("regular", "tried")).as("as server").isEqualTo(row.asServer);
   }
 
+  @BeforeAll
+  static void parseLikeTheServer() {
+    TolerantCertificateFactory.install();
+  }
+
   @Test
   void aDeeplyNestedCertificateIsMalformed() throws Exception {
     int depth = 20_000;
@@ -176,7 +183,7 @@ class CertificateRulesTest {
     for (int i = depth - 1; i >= 0; i--) {
       nested.put((byte) 0x30).putInt(0x83 << 24 | 5 * i);
     }
-    TolerantCertificateFactory.install();
+
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     assertThatThrownBy(() -> factory.generateCertificate(new ByteArrayInputStream(nested.array())))
         .isInstanceOf(CertificateException.class);

@@ -1,0 +1,33 @@
+package io.mooring.member;
+
+import io.mooring.api.storage.EngineException;
+import io.mooring.log.LogException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a member cannot go on, for the last line of its log. The failure that an operator can repair,
+ * such as a full disk, is often the cause of another exception.
+ *
+ * @param text the reason and, if there is one, the remedy
+ * @param defect whether the stack trace is needed to understand the failure
+ */
+public record FatalReason(String text, boolean defect) {
+
+  /**
+   * Returns the reason of a failure.
+   *
+   * @param where the component that has failed
+   */
+  public static FatalReason of(String where, Throwable thrown) {
+    for (@Nullable Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+      if (cause instanceof EngineException fault) {
+        return new FatalReason(
+            String.valueOf(fault.getMessage()), fault.kind() != EngineException.Kind.FULL);
+      }
+      if (cause instanceof LogException fault) {
+        return new FatalReason(String.valueOf(fault.getMessage()), fault.getCause() == null);
+      }
+    }
+    return new FatalReason("defect in " + where + ": " + thrown, true);
+  }
+}

@@ -1,0 +1,132 @@
+package io.mooring.member;
+
+import io.mooring.base.MemberUrl;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Replaces port 0 in the URLs of a member by free ports. That must happen before the member starts:
+ * its id follows from its peer URLs, and it publishes its client URLs before it listens on them.
+ */
+public final class FreePorts {
+
+  private static final int CONNECT_TIMEOUT_MS = 5_000;
+
+  private FreePorts() {}
+
+  /**
+   * Returns the flags of all URLs, with real ports.
+   *
+   * @throws StartException names a URL on whose host nobody can listen
+   */
+  static Map<String, String> flags(NodeConfig config) {
+    NodeConfig.Urls urls = config.urls();
+    Map<String, String> flags = new HashMap<>();
+    List<URI> clients = listen("listen-client-urls", urls.listenClient(), flags);
+    List<URI> peers = listen("listen-peer-urls", urls.listenPeer(), flags);
+    listen("listen-client-http-urls", urls.listenHttp(), flags);
+    listen("listen-metrics-urls", urls.listenMetrics(), flags);
+    advertise("advertise-client-urls", urls.advertiseClient(), clients, flags);
+    advertise("initial-advertise-peer-urls", urls.advertisePeer(), peers, flags);
+    if (hasAnyPort(urls.advertisePeer())
+        && config
+            .cluster()
+            .members()
+            .getOrDefault(config.name(), List.of())
+            .equals(urls.advertisePeer())) {
+      flags.put("initial-cluster", ""); // stands for this member alone, at its advertised URLs
+    }
+    return flags;
+  }
+
+  /** Whether one of these URLs has port 0. */
+  static boolean hasAnyPort(List<URI> urls) {
+    return urls.stream().anyMatch(FreePorts::isAnyPort);
+  }
+
+  private static boolean isAnyPort(URI url) {
+    return MemberUrl.socketPath(url) == null && MemberUrl.port(url) == 0;
+  }
+
+  private static List<URI> listen(String flag, List<URI> urls, Map<String, String> flags) {
+    List<URI> real = new ArrayList<>();
+    for (URI url : urls) {
+      try {
+        real.add(
+            isAnyPort(url)
+                ? withPort(url, reserve(InetAddress.getByName(MemberUrl.host(url))))
+                : url);
+      } catch (IOException e) {
+        throw new StartException(flag + ": " + url + ": cannot listen: " + e.getMessage());
+      }
+    }
+    if (hasAnyPort(urls)) {
+      flags.put(flag, text(real));
+    }
+    return real;
+  }
+
+  private static void advertise(
+      String flag, List<URI> urls, List<URI> listening, Map<String, String> flags) {
+    if (hasAnyPort(urls)) {
+      flags.put(
+          flag,
+          text(
+              urls.stream()
+                  .map(url -> isAnyPort(url) ? withPort(url, portFor(url, listening)) : url)
+                  .toList()));
+    }
+  }
+
+  /** Returns the port of the most similar listen URL; 0 if there are only Unix sockets. */
+  private static int portFor(URI advertised, List<URI> listening) {
+    return listening.stream()
+        .filter(url -> MemberUrl.socketPath(url) == null)
+        .max(
+            Comparator.comparing((URI url) -> url.getScheme().equals(advertised.getScheme()))
+                .thenComparing(url -> MemberUrl.host(url).equals(MemberUrl.host(advertised))))
+        .map(MemberUrl::port)
+        .orElse(0);
+  }
+
+  /**
+   * Returns a free port, which stays free for about a minute. It has just had a connection, and
+   * while that is in TIME_WAIT the kernel hands the port to nobody who asks for any port. A
+   * listener that names it, with SO_REUSEADDR, still gets it.
+   *
+   * @param host an address of this machine, or the wildcard
+   */
+  public static int reserve(InetAddress host) throws IOException {
+    try (ServerSocket listener = new ServerSocket();
+        Socket client = new Socket(Proxy.NO_PROXY)) {
+      listener.setReuseAddress(true);
+      listener.bind(new InetSocketAddress(host, 0));
+      InetAddress target = host.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : host;
+      client.connect(new InetSocketAddress(target, listener.getLocalPort()), CONNECT_TIMEOUT_MS);
+      listener.accept().close(); // the side that closes first keeps its port
+      return listener.getLocalPort();
+    }
+  }
+
+  private static URI withPort(URI url, int port) {
+    String text = url.toString();
+    return URI.create(text.substring(0, text.lastIndexOf(':') + 1) + port);
+  }
+
+  private static String text(List<URI> urls) {
+    return urls.stream().map(URI::toString).collect(Collectors.joining(","));
+  }
+}

@@ -1,0 +1,393 @@
+package io.mooring.member;
+
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.UpdateMember;
+import io.mooring.base.Check;
+import io.mooring.base.Resources;
+import io.mooring.base.StartException;
+import io.mooring.base.Version;
+import io.mooring.config.ConfigException;
+import io.mooring.config.GuestSettings;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Futures;
+import io.mooring.log.LogConfig;
+import io.mooring.machine.Outcome;
+import io.mooring.member.bootstrap.PeerUrls;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.service.MemberInfo;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One life of a member inside another program: its ports, its temporary directory, its start and
+ * its stop. Any thread.
+ *
+ * <p>Start and stop each have a thread of their own. The program's threads may be interrupted,
+ * which would close the files that they are using, and Netty and Vert.x would leave thread-local
+ * state in them.
+ */
+public final class GuestMember {
+
+  /** With less, a member could not take a request of the usual largest size. */
+  public static final long MIN_MEMORY_BYTES = 32L << 20;
+
+  /** Far above what any machine has use for. */
+  public static final int MAX_EVENT_LOOPS = 1024;
+
+  /** A segment of the log is this part of the memory budget: a small member writes little. */
+  private static final int SEGMENT_PART = 64;
+
+  private static final Logger LOG = LoggerFactory.getLogger(GuestMember.class);
+
+  /** Learns why a member that served has stopped by itself. Called when everything is closed. */
+  public interface Listener {
+    /** The member has met a fatal fault. */
+    void failed(FatalReason reason, Throwable cause);
+
+    /** The cluster has removed the member. */
+    void removed();
+  }
+
+  private record Fault(FatalReason reason, Throwable cause) {}
+
+  private record Started(NodeConfig config, MemberInfo info) {}
+
+  private final GuestSettings settings;
+  private final Host host;
+  private final Listener listener;
+  private final AtomicBoolean begun = new AtomicBoolean();
+  private final AtomicReference<@Nullable Thread> stopper = new AtomicReference<>();
+  private final AtomicReference<@Nullable Fault> fault = new AtomicReference<>();
+
+  /** Completes when the start has ended, with whether it has succeeded. */
+  private final CompletableFuture<Boolean> served = new CompletableFuture<>();
+
+  /** Completes when nothing is open any more, with what has failed on the way. */
+  private final CompletableFuture<@Nullable RuntimeException> closed = new CompletableFuture<>();
+
+  private volatile @Nullable Path temporary;
+  private volatile @Nullable Started started;
+  private volatile @Nullable MemberCore core;
+  private volatile @Nullable Node node;
+  private volatile boolean removed;
+
+  /** Prepares a member; nothing runs before {@link #start}. */
+  public GuestMember(GuestSettings settings, Resources resources, Listener listener) {
+    this(settings, resources, listener, Hooks.NONE);
+  }
+
+  GuestMember(GuestSettings settings, Resources resources, Listener listener, Hooks hooks) {
+    this.settings = settings;
+    this.listener = listener;
+    this.host =
+        new Host(
+            resources,
+            "mooring-" + settings.config().name() + "-",
+            resources.smaller(LogConfig.SEGMENT_BYTES, SEGMENT_PART),
+            this::fatal,
+            this::removed,
+            hooks);
+  }
+
+  /**
+   * Reads and checks settings, for the engines on the class path.
+   *
+   * @throws IllegalArgumentException names the setting and the rule that it breaks
+   */
+  public static GuestSettings settings(Map<String, String> flags) {
+    try {
+      return GuestSettings.read(flags, Engines.find().names(), GuestMember::storedEngine);
+    } catch (ConfigException e) {
+      throw new IllegalArgumentException(e.getMessage());
+    }
+  }
+
+  private static @Nullable String storedEngine(Path dataDir) {
+    try {
+      FormatFile stored = MemberFolder.format(dataDir);
+      return stored == null ? null : stored.engine();
+    } catch (StartException damaged) {
+      return null; // the start reports it
+    }
+  }
+
+  /**
+   * Checks a share of the process.
+   *
+   * @throws IllegalArgumentException names the range
+   */
+  public static Resources resources(long memoryBytes, int eventLoops) {
+    long heapBytes = Resources.PROCESS.heapBytes();
+    if (memoryBytes < MIN_MEMORY_BYTES || memoryBytes > heapBytes) {
+      throw new IllegalArgumentException(
+          "memory budget: %d bytes: must be at least %d (32 MiB), and at most the heap of %d (-Xmx)"
+              .formatted(memoryBytes, MIN_MEMORY_BYTES, heapBytes));
+    }
+    if (eventLoops < 1 || eventLoops > MAX_EVENT_LOOPS) {
+      throw new IllegalArgumentException(
+          "event loops: " + eventLoops + ": must be 1 to " + MAX_EVENT_LOOPS);
+    }
+    return new Resources(memoryBytes, eventLoops);
+  }
+
+  /**
+   * Starts the member.
+   *
+   * @return completes when it serves. If it cannot, fails once nothing is open any more, with a
+   *     {@link StartException} unless the reason is a defect
+   * @throws IllegalStateException if it was started or stopped before
+   */
+  public CompletableFuture<Void> start() {
+    if (!begun.compareAndSet(false, true)) {
+      throw new IllegalStateException("this member was started or closed before");
+    }
+    CompletableFuture<Void> serving = new CompletableFuture<>();
+    thread("start", () -> runStart(serving)).start();
+    return serving;
+  }
+
+  private void runStart(CompletableFuture<Void> serving) {
+    Throwable failure = null;
+    try {
+      open();
+    } catch (RuntimeException | Error e) {
+      failure = e;
+    }
+    if (failure == null && stopper.get() == null) {
+      served.complete(true);
+      serving.complete(null);
+      return;
+    }
+    boolean aborted = !stop(false);
+    served.complete(false);
+    awaitClosed();
+    serving.completeExceptionally(aborted || failure == null ? whyAborted() : failure);
+  }
+
+  private StartException whyAborted() {
+    Fault met = fault.get();
+    if (met == null) {
+      return new StartException(
+          removed
+              ? "the member has been permanently removed from the cluster"
+              : "the member was closed before it could serve");
+    }
+    return new StartException(met.reason.text(), met.cause);
+  }
+
+  private void open() {
+    Map<String, String> chosen = FreePorts.flags(settings.config());
+    if (!settings.hasDataDir()) {
+      chosen.put("data-dir", createTemporary().toString());
+    }
+    NodeConfig config = settings.with(chosen).config();
+    settings.notes().forEach(note -> LOG.info("{}", note));
+    settings.config().warnings().forEach(warning -> LOG.warn("{}", warning));
+    Node serving = Node.start(config, host, this::checked);
+    node = serving;
+    if (FreePorts.hasAnyPort(settings.config().urls().advertisePeer())) {
+      publishPeerUrls(serving.core());
+    }
+    LOG.info(
+        "member {} is ready to serve client requests at {} (Mooring {}, storage engine {}, data directory {})",
+        config.name(),
+        config.urls().listenClient(),
+        Version.MOORING,
+        serving.core().info().engine(),
+        config.dataDir());
+  }
+
+  private Path createTemporary() {
+    try {
+      Path created = Files.createTempDirectory("mooring-");
+      temporary = created;
+      return created;
+    } catch (IOException e) {
+      throw new StartException("data-dir: cannot create a temporary directory: " + e);
+    }
+  }
+
+  private void checked(MemberCore built) {
+    started = new Started(built.config(), built.info());
+    core = built;
+    if (stopper.get() != null) {
+      built.abort(); // the stop may have found no core
+    }
+  }
+
+  /**
+   * The member table has the peer port of an earlier life, at which no new member would find it.
+   */
+  private static void publishPeerUrls(MemberCore core) {
+    long memberId = core.info().memberId();
+    List<String> urls = PeerUrls.texts(core.config().urls().advertisePeer());
+    if (core.raft().view().members().list().stream()
+        .anyMatch(m -> m.getID() == memberId && m.getPeerURLsList().equals(urls))) {
+      return;
+    }
+    UpdateMember update = UpdateMember.newBuilder().setId(memberId).addAllPeerUrls(urls).build();
+    Command command = Command.newBuilder().setByMember(true).setUpdateMember(update).build();
+    String action = "publishing the peer URLs " + urls;
+    Outcome outcome =
+        Futures.await(
+            core.fatal().or(core.raft().propose(core.loops().caller(), command, Long.MAX_VALUE)),
+            action);
+    if (outcome.refusal() != null) {
+      throw new StartException(action + ": " + outcome.refusal().text());
+    }
+  }
+
+  private void fatal(String where, Throwable cause) {
+    FatalReason reason = FatalReason.of(where, cause);
+    if (fault.compareAndSet(null, new Fault(reason, cause))) {
+      stop(false);
+      LOG.error("the member stops: {}", reason.text(), reason.defect() ? cause : null);
+    }
+  }
+
+  private void removed() {
+    LOG.warn("the member has been permanently removed from the cluster");
+    removed = stopper.get() == null;
+    stop(true);
+  }
+
+  /**
+   * Stops the member, or ends its start, and waits until nothing is open any more.
+   *
+   * @param gracefully whether calls in progress may end and leadership is transferred
+   * @throws RuntimeException what has failed on the way, if it was this call that stopped the
+   *     member
+   */
+  public void close(boolean gracefully) {
+    boolean first = stop(gracefully);
+    RuntimeException failure = awaitClosed();
+    if (first && failure != null) {
+      throw failure;
+    }
+  }
+
+  /** Begins to stop the member, and returns whether nobody else has. Never blocks. */
+  public boolean stop(boolean gracefully) {
+    Thread thread = thread("stop", () -> runStop(gracefully));
+    if (!stopper.compareAndSet(null, thread)) {
+      return false;
+    }
+    if (begun.compareAndSet(false, true)) {
+      served.complete(false);
+    }
+    thread.start();
+    return true;
+  }
+
+  private void runStop(boolean gracefully) {
+    CloseSequence closing = new CloseSequence();
+    try {
+      MemberCore starting = core;
+      if (starting != null && !served.isDone()) {
+        closing.then("ending the start", starting::abort);
+      }
+      boolean hasServed = served.join();
+      Node running = node;
+      if (running != null) {
+        closing.then(
+            "stopping the member", gracefully && hasServed ? running::close : running::kill);
+      }
+      closing.then("deleting the temporary directory", this::deleteTemporary);
+      Fault met = fault.get();
+      if (hasServed && met != null) {
+        thread("callback", () -> listener.failed(met.reason, met.cause)).start();
+        return; // it explains whatever else has failed
+      }
+      if (hasServed && removed) {
+        thread("callback", listener::removed).start();
+      }
+      closing.end();
+    } catch (RuntimeException e) {
+      closed.complete(e);
+    } finally {
+      // The program may keep this object, and must not keep the store with it.
+      core = null;
+      node = null;
+      closed.complete(null);
+    }
+  }
+
+  private @Nullable RuntimeException awaitClosed() {
+    RuntimeException failure = closed.join();
+    try {
+      Check.present(stopper.get(), "closed without a stop").join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return failure;
+  }
+
+  private void deleteTemporary() {
+    Path directory = temporary;
+    if (directory != null) {
+      try {
+        DataDirectory.remove(directory);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /** The member's threads inherit from this one, which takes nothing over from the program's. */
+  private Thread thread(String job, Runnable task) {
+    Runnable run =
+        () -> {
+          host.hooks().threadBegins();
+          task.run();
+        };
+    Thread thread = new Thread(null, run, host.threadPrefix() + job, 0, false);
+    thread.setDaemon(false);
+    thread.setContextClassLoader(GuestMember.class.getClassLoader());
+    return thread;
+  }
+
+  /** Whether the member serves: it has started, and its stop has not begun. */
+  public boolean isRunning() {
+    return served.getNow(false) && stopper.get() == null;
+  }
+
+  /**
+   * The settings in force, with real ports and the real data directory; also after the stop.
+   *
+   * @throws IllegalStateException before the member has opened its data directory
+   */
+  public NodeConfig config() {
+    return identity().config;
+  }
+
+  /** Like {@link #config}, the ids of member and cluster and the name of the engine. */
+  public MemberInfo info() {
+    return identity().info;
+  }
+
+  private Started identity() {
+    Started known = started;
+    if (known == null) {
+      throw new IllegalStateException("the member has not started");
+    }
+    return known;
+  }
+
+  /** The member; null unless it {@link #isRunning}. */
+  @Nullable Node node() {
+    return isRunning() ? node : null;
+  }
+}

@@ -1,0 +1,37 @@
+package io.mooring.member;
+
+import io.mooring.background.DiskSpace;
+import io.mooring.log.FileStore;
+import io.mooring.member.peers.ClusterNetwork;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The places at which {@link ControlledMember} comes between a member and its surroundings. Each
+ * default hands back the real thing, so other members pay nothing for them.
+ */
+interface Hooks {
+
+  Hooks NONE = new Hooks() {};
+
+  /** Called first on the threads that start and stop the member, which create all its others. */
+  default void threadBegins() {}
+
+  /** Returns the clock by which tokens expire. */
+  default LongSupplier tokenClock(LongSupplier real, TimeUnit unit) {
+    return real;
+  }
+
+  /** Returns the files of the log. */
+  default FileStore logFiles(FileStore real) {
+    return real;
+  }
+
+  /** Returns the size of a disk that has just been measured. */
+  default DiskSpace.Disk disk(DiskSpace.Disk real) {
+    return real;
+  }
+
+  /** Called on the raft loop, before the network connects to any member. */
+  default void networkBuilt(ClusterNetwork network) {}
+}
