@@ -1,14 +1,14 @@
 package io.mooring.cli;
 
+import io.mooring.backup.BackupFile;
+import io.mooring.backup.BackupStatus;
 import io.mooring.backup.DatabaseLoader.Revisions;
-import io.mooring.backup.SnapshotFile;
-import io.mooring.backup.SnapshotStatus;
 import io.mooring.base.StartException;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
-import io.mooring.member.bootstrap.SnapshotRestore;
-import io.mooring.member.bootstrap.SnapshotRestore.Restored;
+import io.mooring.member.bootstrap.BackupRestore;
+import io.mooring.member.bootstrap.BackupRestore.Restored;
 import io.mooring.net.client.MemberConnection;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -101,7 +101,7 @@ public final class SnapshotCommand {
     String format =
         parsed.flags().getOrDefault("w", parsed.flags().getOrDefault("write-out", "simple"));
     try {
-      SnapshotStatus status = SnapshotStatus.read(file);
+      BackupStatus status = BackupStatus.read(file);
       out.println(
           switch (format) {
             case "simple" -> status.simple();
@@ -128,7 +128,7 @@ public final class SnapshotCommand {
     long startedNs = System.nanoTime();
     boolean checked = !parsed.isOn("skip-hash-check");
     byte[] digest = digest(file, checked);
-    Restored restored = new SnapshotRestore(config, revisions, progress(err)).run(file, digest);
+    Restored restored = new BackupRestore(config, revisions, progress(err)).run(file, digest);
     out.printf(
         """
         restored %s: %d keys at revision %d in %.1f s
@@ -193,9 +193,9 @@ public final class SnapshotCommand {
 
   private static byte[] digest(Path file, boolean checked) {
     try {
-      byte[] digest = SnapshotFile.digest(file);
+      byte[] digest = BackupFile.digest(file);
       if (checked) {
-        SnapshotFile.checkHash(file, digest);
+        BackupFile.checkHash(file, digest);
       }
       return digest;
     } catch (IOException e) {

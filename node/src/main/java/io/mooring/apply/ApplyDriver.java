@@ -23,9 +23,9 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.DeleteTarget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
-import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Applier;
 import io.mooring.raft.CommandEntry;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>Runs on the apply loop, whose tasks may block: a commit waits while the engine's write-behind
  * buffer is full, and this slows down the whole system as intended. Any exception here stops the
  * member, and no command of the batch is acknowledged. The delete of very many keys would take
- * seconds, and is left to a {@link BackgroundDelete}.
+ * seconds, and is left to a {@link LargeDelete}.
  */
 public final class ApplyDriver implements Applier {
 
@@ -111,8 +111,8 @@ public final class ApplyDriver implements Applier {
   private final List<ConfigurationChange> configurationChanges = new ArrayList<>();
   private final CompactionWaiters compactionWaiters = new CompactionWaiters();
   private Prefetcher prefetcher = new Prefetcher(task -> {});
-  private BackgroundDelete.@Nullable Config largeDeletes;
-  private @Nullable BackgroundDelete deleting;
+  private LargeDelete.@Nullable Config largeDeletes;
+  private @Nullable LargeDelete deleting;
 
   /**
    * Entries and other steps that wait for the end of {@link #deleting}, in the order of their
@@ -184,9 +184,8 @@ public final class ApplyDriver implements Applier {
    * @param minKeys number of keys from which a delete is large, 1 or more
    * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
    */
-  public void deleteOn(Loop background, int minKeys, long maxPreviewBytes) {
-    loop.execute(
-        () -> largeDeletes = new BackgroundDelete.Config(background, minKeys, maxPreviewBytes));
+  public void runLargeDeletesOn(Loop background, int minKeys, long maxPreviewBytes) {
+    loop.execute(() -> largeDeletes = new LargeDelete.Config(background, minKeys, maxPreviewBytes));
   }
 
   /** Lowers what a batch collects for watchers if the heap is small. Any thread. */
@@ -393,13 +392,13 @@ public final class ApplyDriver implements Applier {
 
   /** Applies an entry, unless it must wait for the end of a large delete. */
   private boolean tryApply(Entry entry, @Nullable Reply<Outcome> reply) {
-    BackgroundDelete running = deleting;
+    LargeDelete running = deleting;
     if (running != null && !(held.isEmpty() && running.acceptsEntries())) {
       return false;
     }
     byte[] data = CommandEntry.command(entry);
     Command command = data == null ? null : CommandCodec.decode(data);
-    BackgroundDelete.Config config = largeDeletes;
+    LargeDelete.Config config = largeDeletes;
     if (command != null && config != null) {
       List<DeleteTarget> large = machine.largeDeletes(command, batch(), config.minKeys());
       if (!large.isEmpty()) {
@@ -407,7 +406,7 @@ public final class ApplyDriver implements Applier {
           return false;
         }
         commit();
-        BackgroundDelete background = running == null ? beginPreview(config) : running;
+        LargeDelete background = running == null ? beginPreview(config) : running;
         applyLarge(entry, command, reply, large, background);
         if (running == null) {
           background.start();
@@ -435,7 +434,7 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  private Outcome execute(WriteBatch open, Entry entry, Command command, ResponseBudget budget) {
+  private Outcome execute(WriteBatch open, Entry entry, Command command, InlineReadBudget budget) {
     long beganNs = loop.nowNs();
     Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
@@ -466,15 +465,15 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  static ResponseBudget budgetFor(@Nullable Reply<Outcome> reply) {
-    return reply == null ? ResponseBudget.unwanted() : ResponseBudget.small();
+  static InlineReadBudget budgetFor(@Nullable Reply<Outcome> reply) {
+    return reply == null ? InlineReadBudget.unwanted() : InlineReadBudget.small();
   }
 
   /** Gives machine and engine to the background thread, and goes on with a preview. */
-  private BackgroundDelete beginPreview(BackgroundDelete.Config config) {
+  private LargeDelete beginPreview(LargeDelete.Config config) {
     RangeTombstoneEngine preview = new RangeTombstoneEngine(engine);
-    BackgroundDelete background =
-        new BackgroundDelete(
+    LargeDelete background =
+        new LargeDelete(
             config,
             step -> loop.execute(() -> guarded(step)),
             fatal,
@@ -482,7 +481,7 @@ public final class ApplyDriver implements Applier {
             preview,
             new DeleteResults());
     deleting = background;
-    meter.deletingInBackground(true);
+    meter.largeDeleteRunning(true);
     machine = machine.preview(preview);
     engine = preview;
     return background;
@@ -497,7 +496,7 @@ public final class ApplyDriver implements Applier {
       Command command,
       @Nullable Reply<Outcome> reply,
       List<DeleteTarget> large,
-      BackgroundDelete background) {
+      LargeDelete background) {
     RangeTombstoneEngine.Batch hiding = background.preview().begin(large);
     Outcome outcome = execute(begin(hiding), entry, command, budgetFor(reply));
     KeyRange unlisted = hiding.hiddenChanges();
@@ -659,7 +658,7 @@ public final class ApplyDriver implements Applier {
   }
 
   /** Answers the callers of large deletes, and ends the preview. */
-  private final class DeleteResults implements BackgroundDelete.Listener {
+  private final class DeleteResults implements LargeDelete.Listener {
 
     @Override
     public void deleted(
@@ -685,7 +684,7 @@ public final class ApplyDriver implements Applier {
           "the machine and its preview differ (P25)",
           real.appliedIndex());
       deleting = null;
-      meter.deletingInBackground(false);
+      meter.largeDeleteRunning(false);
       machine = real;
       engine = realEngine;
       publish(null);

@@ -21,7 +21,7 @@ public final class ApplyMeter {
   private final Histogram turnNs = Histogram.doubling(100_000, 20);
   private final Histogram compactionMs = Histogram.doubling(100, 14);
   private volatile long compactionEndedNs = NONE;
-  private volatile boolean deletingInBackground;
+  private volatile boolean largeDeleteRunning;
   private long compactingTo;
   private long compactionBeganNs;
 
@@ -52,13 +52,13 @@ public final class ApplyMeter {
     turnNs.record(tookNs);
   }
 
-  void deletingInBackground(boolean now) {
-    deletingInBackground = now;
+  void largeDeleteRunning(boolean now) {
+    largeDeleteRunning = now;
   }
 
   /** Returns whether a large delete is running on its own thread. */
-  public boolean deletingInBackground() {
-    return deletingInBackground;
+  public boolean largeDeleteRunning() {
+    return largeDeleteRunning;
   }
 
   /**

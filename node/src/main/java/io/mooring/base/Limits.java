@@ -269,10 +269,10 @@ public final class Limits {
   /**
    * Heap for the writes that are applied while such a delete runs. Further ones wait for its end.
    */
-  public static final long PREVIEW_BYTES = 256L << 20;
+  public static final long LARGE_DELETE_BYTES = 256L << 20;
 
-  /** See {@link #PREVIEW_BYTES}. */
-  public static final int PREVIEW_BYTES_HEAP_PART = 16;
+  /** See {@link #LARGE_DELETE_BYTES}. */
+  public static final int LARGE_DELETE_BYTES_HEAP_PART = 16;
 
   private Limits() {}
 }

@@ -37,8 +37,8 @@ import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.DeleteTarget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyWriter;
-import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.machine.mvcc.Transaction;
 import io.mooring.machine.mvcc.TxnShape;
 import java.util.List;
@@ -197,7 +197,7 @@ public final class Machine {
       long term,
       Command command,
       Effects effects,
-      ResponseBudget budget) {
+      InlineReadBudget budget) {
     advance(index, term);
     Outcome outcome = execute(batch, index, term, command, effects, budget);
     hash.applied(index, revision, compactRevision);
@@ -210,7 +210,7 @@ public final class Machine {
       long term,
       Command command,
       Effects effects,
-      ResponseBudget budget) {
+      InlineReadBudget budget) {
     WireError refusal = refusal(batch, command);
     if (refusal != null) {
       return Outcome.refused(revision, refusal);
@@ -304,7 +304,7 @@ public final class Machine {
   }
 
   private Outcome put(
-      WriteBatch batch, PutRequest request, Effects effects, ResponseBudget budget) {
+      WriteBatch batch, PutRequest request, Effects effects, InlineReadBudget budget) {
     WireError refusal = KeyWriter.checkPut(request, batch, leases.table());
     if (refusal != null) {
       return Outcome.refused(revision, refusal);
@@ -315,7 +315,7 @@ public final class Machine {
   }
 
   private Outcome deleteRange(
-      WriteBatch batch, DeleteRangeRequest request, Effects effects, ResponseBudget budget) {
+      WriteBatch batch, DeleteRangeRequest request, Effects effects, InlineReadBudget budget) {
     KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
     DeleteRangeResponse response = writer.deleteRange(request, budget);
     return response == null
@@ -324,7 +324,7 @@ public final class Machine {
   }
 
   private Outcome txn(
-      WriteBatch batch, TxnRequest request, Effects effects, ResponseBudget budget) {
+      WriteBatch batch, TxnRequest request, Effects effects, InlineReadBudget budget) {
     KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
     Transaction.Result result =
         Transaction.write(request, batch, writer, compactRevision, leases.table(), budget);

@@ -169,7 +169,7 @@ final class Assembly {
     boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
     boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
     if (both) {
-      loops.tlsOnPlaintext().offer(new OptionalTls(loops.vertx(), address, core.tls().clients()));
+      loops.acceptor().offer(new OptionalTls(loops.vertx(), address, core.tls().clients()));
     }
     return new ClientListener(
         address,

@@ -7,7 +7,7 @@ import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.net.http.ClientConnections;
-import io.mooring.net.http.TlsOnPlaintextDetector;
+import io.mooring.net.http.ConnectionAcceptor;
 import io.mooring.net.tls.HandshakeLimit;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.snapshot.SnapshotService;
@@ -52,7 +52,7 @@ public final class Loops {
 
   private final Vertx vertx;
   private final ClientConnections connections;
-  private final TlsOnPlaintextDetector tlsOnPlaintext;
+  private final ConnectionAcceptor acceptor;
   private final int clientLoops;
   private final VertxLoop caller;
   private final VertxLoop peer;
@@ -68,13 +68,13 @@ public final class Loops {
   private Loops(
       Vertx vertx,
       ClientConnections connections,
-      TlsOnPlaintextDetector tlsOnPlaintext,
+      ConnectionAcceptor acceptor,
       Host host,
       FatalHandler fatal) {
     String prefix = host.threadPrefix();
     this.vertx = vertx;
     this.connections = connections;
-    this.tlsOnPlaintext = tlsOnPlaintext;
+    this.acceptor = acceptor;
     this.clientLoops = host.resources().processors();
     this.caller = new VertxLoop(vertx.getOrCreateContext());
     this.peer = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
@@ -108,8 +108,8 @@ public final class Loops {
    */
   static Loops start(ClientConnections connections, Host host, FatalHandler fatal) {
     int clientLoops = host.resources().processors();
-    TlsOnPlaintextDetector tlsOnPlaintext =
-        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors(host.resources()));
+    ConnectionAcceptor acceptor =
+        new ConnectionAcceptor(connections, HandshakeLimit.ofProcessors(host.resources()));
     Vertx vertx =
         Vertx.builder()
             .with(
@@ -121,9 +121,9 @@ public final class Loops {
                     .setInternalBlockingPoolSize(2)
                     .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)
                     .setMaxEventLoopExecuteTimeUnit(TimeUnit.MILLISECONDS))
-            .withTransport(tlsOnPlaintext.over(transport()))
+            .withTransport(acceptor.over(transport()))
             .build();
-    return new Loops(vertx, connections, tlsOnPlaintext, host, fatal);
+    return new Loops(vertx, connections, acceptor, host, fatal);
   }
 
   /**
@@ -197,9 +197,9 @@ public final class Loops {
     return connections;
   }
 
-  /** Closes connections that start a TLS handshake with a listener of this Vert.x. */
-  TlsOnPlaintextDetector tlsOnPlaintext() {
-    return tlsOnPlaintext;
+  /** Receives the connections of all listeners of this Vert.x. */
+  ConnectionAcceptor acceptor() {
+    return acceptor;
   }
 
   /** Number of event loops for clients. */

@@ -94,16 +94,16 @@ public final class MemberCore {
     raft = new RaftVerticle(fatal, this::build);
     apply = new ApplyDriver(loops.apply(), storage.engine(), storage.pins(), raft, fatal);
     apply.prefetchOn(loops.prefetch());
-    apply.deleteOn(
+    apply.runLargeDeletesOn(
         loops.delete(),
         Limits.LARGE_DELETE_KEYS,
-        host.resources().smaller(Limits.PREVIEW_BYTES, Limits.PREVIEW_BYTES_HEAP_PART));
+        host.resources().smaller(Limits.LARGE_DELETE_BYTES, Limits.LARGE_DELETE_BYTES_HEAP_PART));
     apply.fitInto(host.resources());
     apply.warnAbove(config.logs().slow().applyNs());
     disk = new DiskSpace(loops.files(), new Disks());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
-    ServerMetrics.register(metrics, info, loops.tlsOnPlaintext());
+    ServerMetrics.register(metrics, info, loops.acceptor());
     ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
     StoreMetrics.register(
         metrics,

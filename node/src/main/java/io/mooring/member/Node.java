@@ -129,7 +129,7 @@ public final class Node implements AutoCloseable {
 
   /** Returns whether the member is deleting very many keys. */
   public boolean deletesInBackground() {
-    return core.apply().meter().deletingInBackground();
+    return core.apply().meter().largeDeleteRunning();
   }
 
   /**

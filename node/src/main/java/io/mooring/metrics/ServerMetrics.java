@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.net.http.TlsOnPlaintextDetector;
+import io.mooring.net.http.ConnectionAcceptor;
 import io.mooring.service.MemberInfo;
 import java.time.Instant;
 import java.util.List;
@@ -28,8 +28,7 @@ public final class ServerMetrics {
   private ServerMetrics() {}
 
   /** Registers the metrics of a member. */
-  public static void register(
-      Registrar metrics, MemberInfo member, TlsOnPlaintextDetector tlsOnPlaintext) {
+  public static void register(Registrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {
     metrics.info("etcd_server_version", "Version.", "server_version", member.etcdVersion());
     metrics.gauges(
         "mooring_server_version",
@@ -65,7 +64,7 @@ public final class ServerMetrics {
     metrics.counter(
         "mooring_tls_on_plain_port_total",
         "Connections hung up on because they began with a TLS handshake.",
-        tlsOnPlaintext::count);
+        acceptor::tlsOnPlaintext);
   }
 
   /**

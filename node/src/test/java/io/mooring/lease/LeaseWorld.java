@@ -16,7 +16,7 @@ import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
-import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
@@ -197,7 +197,7 @@ public final class LeaseWorld {
     for (long id = 1; id <= count; id++) {
       long index = machine.appliedIndex() + 1;
       Command grant = Commands.grant(id, ttlSeconds);
-      machine.apply(batch, index, term, grant, unused, ResponseBudget.unwanted());
+      machine.apply(batch, index, term, grant, unused, InlineReadBudget.unwanted());
     }
     machine.commit(batch);
     publish();
@@ -323,7 +323,7 @@ public final class LeaseWorld {
             entryTerm,
             command,
             recorder,
-            ResponseBudget.unwanted());
+            InlineReadBudget.unwanted());
     machine.commit(batch);
     publish();
     if (command.hasExpireLeases()) {

@@ -8,7 +8,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
 import io.mooring.machine.mvcc.DeferredReads;
-import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.Validation;
 import io.mooring.read.LateReplies;
 import java.nio.file.Path;
@@ -39,8 +39,8 @@ class DeferredReadsTest {
     try (MachineFixture first = new MachineFixture(atOnce);
         MachineFixture second = new MachineFixture(later);
         MachineFixture third = new MachineFixture(never)) {
-      second.budget = () -> ResponseBudget.of(random.nextInt(4), random.nextInt(100));
-      third.budget = ResponseBudget::unwanted;
+      second.budget = () -> InlineReadBudget.of(random.nextInt(4), random.nextInt(100));
+      third.budget = InlineReadBudget::unwanted;
       for (int i = 0; i < 600; i++) {
         commands.revision = first.machine.revision();
         Command command = commands.command(first.term);

@@ -7,7 +7,7 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.WriteBatch;
-import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import java.nio.file.Path;
 import java.util.function.Supplier;
@@ -21,7 +21,7 @@ final class MachineFixture implements AutoCloseable {
   final RecordedEffects effects = new RecordedEffects();
   Machine machine;
   long term = 1;
-  Supplier<ResponseBudget> budget = ResponseBudget::unlimited;
+  Supplier<InlineReadBudget> budget = InlineReadBudget::unlimited;
 
   private @Nullable WriteBatch batch;
 

@@ -23,7 +23,7 @@ import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
-import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.DiskBudget;
@@ -250,7 +250,7 @@ class DeleteGuardTest implements Consensus {
     WriteBatch batch = engine.begin();
     Outcome outcome =
         machine.apply(
-            batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, ResponseBudget.small());
+            batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, InlineReadBudget.small());
     machine.commit(batch);
     return outcome;
   }

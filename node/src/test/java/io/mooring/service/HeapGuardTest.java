@@ -22,7 +22,7 @@ import io.mooring.api.storage.ordered.OrderedProfile;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
-import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.RevisionCost;
 import io.mooring.read.RevisionLimit;
 import io.mooring.simulated.SimScheduler;
@@ -74,7 +74,7 @@ class HeapGuardTest {
   private void apply(Command command) {
     WriteBatch batch = engine.begin();
     machine.apply(
-        batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, ResponseBudget.unwanted());
+        batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, InlineReadBudget.unwanted());
     machine.commit(batch);
   }
 

@@ -101,7 +101,7 @@ public final class KeyWriter {
    * @param budget limits reading the previous value; the rest of the reply needs no reads
    * @return the reply without its header; null if the previous value is still to be read
    */
-  public @Nullable PutResponse put(PutRequest request, ResponseBudget budget) {
+  public @Nullable PutResponse put(PutRequest request, InlineReadBudget budget) {
     byte[] key = request.getKey().toByteArray();
     boolean prevKv = request.getPrevKv() && budget.wanted();
     boolean prevKvNow = prevKv && budget.available();
@@ -140,7 +140,7 @@ public final class KeyWriter {
    *     empty if a {@link RangeTombstoneEngine} has hidden the keys
    */
   public @Nullable DeleteRangeResponse deleteRange(
-      DeleteRangeRequest request, ResponseBudget budget) {
+      DeleteRangeRequest request, InlineReadBudget budget) {
     DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
     KeyRange keys = KeyRange.of(request.getKey(), request.getRangeEnd());
     if (!keys.point()

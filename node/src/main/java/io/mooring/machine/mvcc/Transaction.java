@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>So nothing is written before the second pass has succeeded, and nothing is refused after it.
  *
- * <p>The third pass reads only as much for the reply as its {@link ResponseBudget} allows: little
+ * <p>The third pass reads only as much for the reply as its {@link InlineReadBudget} allows: little
  * on the apply thread, nothing if no caller waits, and nothing for a read-only transaction. The
  * rest is left to {@link DeferredReads}.
  */
@@ -54,7 +54,7 @@ public final class Transaction {
   private final long newest;
   private final LeaseTable leases;
   private final @Nullable KeyWriter writer;
-  private final ResponseBudget budget;
+  private final InlineReadBudget budget;
   private final DeferredReads deferred;
 
   private Transaction(
@@ -63,7 +63,7 @@ public final class Transaction {
       long compactRevision,
       LeaseTable leases,
       @Nullable KeyWriter writer,
-      ResponseBudget budget) {
+      InlineReadBudget budget) {
     this.budget = budget;
     this.deferred = new DeferredReads(base);
     this.reader = reader;
@@ -98,7 +98,7 @@ public final class Transaction {
       KeyWriter writer,
       long compactRevision,
       LeaseTable leases,
-      ResponseBudget budget) {
+      InlineReadBudget budget) {
     Check.that(!writer.changed(), "a transaction must begin a revision");
     Transaction txn =
         new Transaction(batch, writer.revision(), compactRevision, leases, writer, budget);
@@ -114,7 +114,7 @@ public final class Transaction {
   public static Result read(
       TxnRequest request, VersionReader reader, long revision, long compactRevision) {
     Check.that(TxnShape.readOnly(request), "a transaction that writes was sent as a read");
-    ResponseBudget none = ResponseBudget.of(0, 0);
+    InlineReadBudget none = InlineReadBudget.of(0, 0);
     return new Transaction(reader, revision, compactRevision, LeaseTable.EMPTY, null, none)
         .run(request);
   }

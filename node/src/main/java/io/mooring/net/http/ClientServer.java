@@ -27,7 +27,7 @@ public final class ClientServer {
   /**
    * Starts listening.
    *
-   * @param vertx must have the transport of a {@link TlsOnPlaintextDetector}
+   * @param vertx must have the transport of a {@link ConnectionAcceptor}
    * @param loopCount client loops, 1 or more
    * @param connections protects the member from the connections that are accepted
    * @param handlersOf builds the handlers of a loop; called once for each loop, on that loop

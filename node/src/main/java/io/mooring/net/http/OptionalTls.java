@@ -24,7 +24,7 @@ import java.util.concurrent.Executor;
 /**
  * TLS for an address that serves both {@code http} and {@code https}. A server of Vert.x has TLS
  * for all connections or for none, so the server there is a plain one, and {@link
- * TlsOnPlaintextDetector} puts a handler of this class before each connection that begins with a
+ * ConnectionAcceptor} puts a handler of this class before each connection that begins with a
  * handshake. Any thread.
  */
 public final class OptionalTls {

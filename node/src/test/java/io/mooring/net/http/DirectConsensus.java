@@ -17,7 +17,7 @@ import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.DeferredReads;
-import io.mooring.machine.mvcc.ResponseBudget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.storage.memory.MemoryEngineProvider;
@@ -134,7 +134,12 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
     WriteBatch batch = engine.begin();
     Outcome outcome =
         machine.apply(
-            batch, machine.appliedIndex() + 1, 1, command, changes.begin(), ResponseBudget.small());
+            batch,
+            machine.appliedIndex() + 1,
+            1,
+            command,
+            changes.begin(),
+            InlineReadBudget.small());
     machine.commit(batch);
     View before = view;
     view = machine.view(engine);

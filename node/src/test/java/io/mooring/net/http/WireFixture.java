@@ -73,9 +73,9 @@ public final class WireFixture implements AutoCloseable {
       ClientConnections.Settings settings)
       throws Exception {
     connections = new ClientConnections(settings);
-    TlsOnPlaintextDetector detector =
-        new TlsOnPlaintextDetector(connections, HandshakeLimit.ofProcessors(Resources.PROCESS));
-    vertx = Vertx.builder().withTransport(detector.over(Transport.NIO)).build();
+    ConnectionAcceptor acceptor =
+        new ConnectionAcceptor(connections, HandshakeLimit.ofProcessors(Resources.PROCESS));
+    vertx = Vertx.builder().withTransport(acceptor.over(Transport.NIO)).build();
     server =
         ClientServer.start(
                 vertx,

@@ -78,7 +78,7 @@ final class Client {
 
   /** Starts the client, which then makes its calls by itself. */
   void start() {
-    world.courier.loop.timer(random.nextInt(1_000_000), this::next);
+    world.transport.loop.timer(random.nextInt(1_000_000), this::next);
   }
 
   void stop() {
@@ -136,7 +136,7 @@ final class Client {
     } else {
       server = world.anyMember();
     }
-    world.courier.loop.timer(1 + (long) (random.nextDouble() * pauseNs), this::next);
+    world.transport.loop.timer(1 + (long) (random.nextDouble() * pauseNs), this::next);
   }
 
   private void remember(Operation operation) {
@@ -269,7 +269,7 @@ final class Client {
         BiFunction<RunningMember, CallContext, Future<ReplyBuffer>> ask,
         Parser<R> parser,
         BiFunction<Call<R>, R, Operation> understand) {
-      world.courier.call(
+      world.transport.call(
           server,
           ask,
           parser,

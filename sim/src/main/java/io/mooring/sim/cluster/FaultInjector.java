@@ -47,7 +47,7 @@ final class FaultInjector {
   void end() {
     over = true;
     world.network.calm();
-    world.courier.calm = true;
+    world.transport.calm = true;
     for (Member member : world.members()) {
       member.disk.crashAtCall = Long.MAX_VALUE;
       member.disk.failSync = Long.MAX_VALUE;
@@ -55,7 +55,7 @@ final class FaultInjector {
       RunningMember life = member.life();
       if (life != null) {
         life.usualDisk();
-        member.shelf.failWrites(null);
+        member.engines.failWrites(null);
         life.loops().forEach(SimLoop::resume);
       }
       if (!member.up()) {
@@ -290,12 +290,12 @@ final class FaultInjector {
     Member leader = leader();
     if (leader != null) {
       world.fault("partition");
-      keepIsolated(leader, world.truth.last().term(), world.nowNs() + DEPOSE_NS);
+      keepIsolated(leader, world.reference.last().term(), world.nowNs() + DEPOSE_NS);
     }
   }
 
   private void keepIsolated(Member leader, long term, long untilNs) {
-    if (over || world.truth.last().term() > term || world.nowNs() > untilNs) {
+    if (over || world.reference.last().term() > term || world.nowNs() > untilNs) {
       world.network.heal();
       return;
     }

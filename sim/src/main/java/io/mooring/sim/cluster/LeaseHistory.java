@@ -45,7 +45,7 @@ final class LeaseHistory {
   /** Starts to check the checkpoints that leaders replicate. */
   void start() {
     all.forEach(Granted::checkReplicatedTtl);
-    world.courier.loop.timer(CHECK_INTERVAL_NS, this::start);
+    world.transport.loop.timer(CHECK_INTERVAL_NS, this::start);
   }
 
   /** Asks any member for a lease; {@code granted} is called only if the grant is answered. */
@@ -53,7 +53,7 @@ final class LeaseHistory {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(nextId++).setTTL(ttlSeconds).build();
     long askedNs = world.nowNs();
-    world.courier.call(
+    world.transport.call(
         world.anyMember(),
         (life, context) -> life.lease.grant(context, request),
         LeaseGrantResponse.parser(),
@@ -111,7 +111,7 @@ final class LeaseHistory {
 
     /** Returns when the lease ended, or null if it exists. */
     @Nullable Long goneNs() {
-      return world.truth.leaseGoneNs(id);
+      return world.reference.leaseGoneNs(id);
     }
 
     void attach(String key) {
@@ -121,7 +121,7 @@ final class LeaseHistory {
               .setValue(ByteString.copyFromUtf8("held by " + id + "/" + attached++))
               .setLease(id)
               .build();
-      world.courier.call(
+      world.transport.call(
           world.anyMember(),
           (life, context) -> life.kv.put(context, request),
           PutResponse.parser(),
@@ -130,7 +130,7 @@ final class LeaseHistory {
 
     void renew(Member asked) {
       long askedNs = world.nowNs();
-      world.courier.call(
+      world.transport.call(
           asked,
           (life, context) -> {
             OneReply reply = new OneReply();
@@ -151,7 +151,7 @@ final class LeaseHistory {
     void revoke(Runnable done) {
       revoked = true;
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
-      world.courier.call(
+      world.transport.call(
           world.anyMember(),
           (life, context) -> life.lease.revoke(context, request),
           LeaseRevokeResponse.parser(),
@@ -161,7 +161,7 @@ final class LeaseHistory {
     /** Revokes the lease again and again until it has ended. */
     void release() {
       if (goneNs() == null) {
-        revoke(() -> world.courier.loop.timer(100 * Settings.MS, this::release));
+        revoke(() -> world.transport.loop.timer(100 * Settings.MS, this::release));
       }
     }
 
@@ -177,7 +177,7 @@ final class LeaseHistory {
      * that is too short is a bug long before the lease ends, and whether or not leaders change.
      */
     private void checkReplicatedTtl() {
-      Lease stored = world.truth.lease(id);
+      Lease stored = world.reference.lease(id);
       if (stored != null) {
         long missingNs = guaranteedNs - world.nowNs() - stored.effectiveSeconds() * Settings.SECOND;
         that(

@@ -30,7 +30,7 @@ final class LeaseHolder {
   }
 
   void start() {
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         random.nextLong(2 * Settings.SECOND),
         () -> {
           if (!stopped) {
@@ -49,7 +49,7 @@ final class LeaseHolder {
       lease.attach(PREFIX + lease.id + "/" + key);
     }
     if (random.nextInt(4) == 0) {
-      world.courier.loop.timer(300 * Settings.MS, () -> deleteAllKeys(() -> revoke(lease)));
+      world.transport.loop.timer(300 * Settings.MS, () -> deleteAllKeys(() -> revoke(lease)));
     } else {
       hold(lease, random.nextInt(8));
     }
@@ -66,19 +66,19 @@ final class LeaseHolder {
             .setKey(KeySpace.bytes(PREFIX))
             .setRangeEnd(KeySpace.endOf(PREFIX))
             .build();
-    world.courier.call(
+    world.transport.call(
         world.anyMember(),
         (life, context) -> life.kv.deleteRange(context, request),
         DeleteRangeResponse.parser(),
         answer -> {});
-    world.courier.loop.timer(world.settings.delayNs(), sent);
+    world.transport.loop.timer(world.settings.delayNs(), sent);
   }
 
   private void hold(Granted lease, int times) {
     // Some renewals come at the moment in which the lease expires.
     long ttlNs = TTL_SECONDS * Settings.SECOND;
     boolean late = random.nextInt(4) == 0;
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         late ? ttlNs + random.nextLong(200 * Settings.MS) : random.nextLong(ttlNs * 2 / 3),
         () -> {
           if (stopped) {
@@ -98,11 +98,11 @@ final class LeaseHolder {
 
   /** Proposes the expiry of a former leader, which has been delayed and must be ignored (L5). */
   private void expireInOldTerm(Granted lease) {
-    EntryId last = world.truth.last();
+    EntryId last = world.reference.last();
     ExpireLeases.Builder expiry =
         ExpireLeases.newBuilder().setTerm(last.term() - 1).setAsOf(last.index()).addIds(lease.id);
     Command command = Command.newBuilder().setExpireLeases(expiry).build();
-    world.courier.ask(
+    world.transport.ask(
         world.anyMember(),
         (life, context) -> life.raft.propose(context.loop(), command, context.deadlineNs()),
         answer -> {});

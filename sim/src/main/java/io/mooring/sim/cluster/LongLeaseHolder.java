@@ -29,7 +29,7 @@ final class LongLeaseHolder {
   }
 
   void start() {
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         random.nextLong(PAUSE_NS),
         () -> {
           if (!stopped) {
@@ -65,16 +65,16 @@ final class LongLeaseHolder {
     for (Granted lease : due) {
       if (random.nextInt(4) > 0) {
         Member asked = random.nextInt(4) == 0 ? world.anyMember() : leader;
-        world.courier.loop.timer(random.nextLong(burstNs), () -> lease.renew(asked));
+        world.transport.loop.timer(random.nextLong(burstNs), () -> lease.renew(asked));
       }
     }
     if (world.settings.hasFaults()) {
-      world.courier.loop.timer(burstNs * 3 / 4, () -> world.operator.handOver(leader));
+      world.transport.loop.timer(burstNs * 3 / 4, () -> world.operator.handOver(leader));
     }
   }
 
   private boolean hasCheckpoint(Granted lease) {
-    Lease stored = world.truth.lease(lease.id);
+    Lease stored = world.reference.lease(lease.id);
     return stored != null && stored.remainingSeconds() > 0;
   }
 }

@@ -19,7 +19,7 @@ final class Member {
   final World world;
   final SplittableRandom random;
   final EngineKind engine;
-  final EngineStorage shelf;
+  final EngineStorage engines;
   final long driftPpm;
 
   /** The cluster's configuration when this member joined; null for an initial member. */
@@ -70,7 +70,7 @@ final class Member {
     EngineKind[] kinds = EngineKind.values();
     EngineKind one = world.settings.engine();
     this.engine = one == null ? kinds[random.nextInt(kinds.length)] : one;
-    this.shelf =
+    this.engines =
         new EngineStorage(root, engine, () -> refusesSnapshots || world.network.diskIsFull());
     this.disk = new SimFileStore(random.nextLong());
     long drift = world.settings.driftPpm();
@@ -90,7 +90,7 @@ final class Member {
   /** Returns the time that the next load of a received snapshot takes. */
   long nextLoadingNs() {
     long mostNs = world.settings.loadingNs();
-    return mostNs == 0 || world.trouble.isOver() ? loadingNs : random.nextLong(mostNs);
+    return mostNs == 0 || world.injector.isOver() ? loadingNs : random.nextLong(mostNs);
   }
 
   /** Returns the member's running process, or null while it is down. */
@@ -105,7 +105,7 @@ final class Member {
   /** Starts a process on the present content of the disk. */
   void start() {
     ReferenceStore.that(life == null && !buried, "started twice");
-    if (world.settings.fileCrashes() && !world.trouble.isOver() && random.nextInt(3) == 0) {
+    if (world.settings.fileCrashes() && !world.injector.isOver() && random.nextInt(3) == 0) {
       disk.crashAtCall = disk.calls() + 1 + random.nextInt(200);
     }
     disk.shortWrites = random.nextInt(4) == 0;
@@ -121,7 +121,7 @@ final class Member {
       life.kill();
       life = null;
       world.network.died(this);
-      shelf.closeAll();
+      engines.closeAll();
       disk = disk.kill();
     }
   }
@@ -140,7 +140,7 @@ final class Member {
     life = null;
     dying.kill();
     world.network.died(this);
-    shelf.crash();
+    engines.crash();
     disk = powerLoss ? disk.crash() : disk.kill();
   }
 

@@ -132,7 +132,7 @@ final class Network {
       return;
     }
     world.trace.detail(TEXTS.get(message.kind().ordinal()), link.from(), link.to(), message.term());
-    world.witness.arrives(message);
+    world.invariants.arrives(message);
     boolean ignored = life.raft.received(List.of(message), message.sizeBytes());
   }
 

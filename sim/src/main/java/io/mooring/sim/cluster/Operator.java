@@ -41,7 +41,7 @@ final class Operator {
   }
 
   void start() {
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         random.nextLong(PAUSE_NS),
         () -> {
           settle();
@@ -77,14 +77,14 @@ final class Operator {
     // A delete at exactly the compacted revision must stay, although older ones go (M5).
     long revision =
         random.nextBoolean()
-            ? world.truth.lastDeleteRevision()
-            : Math.max(1, world.truth.revision() - random.nextLong(30));
+            ? world.reference.lastDeleteRevision()
+            : Math.max(1, world.reference.revision() - random.nextLong(30));
     CompactionRequest request =
         CompactionRequest.newBuilder()
             .setRevision(revision)
             .setPhysical(random.nextInt(3) == 0)
             .build();
-    world.courier.ask(
+    world.transport.ask(
         asked,
         (life, context) -> life.kv.compact(context, request),
         answer -> counted("compaction", answer));
@@ -97,7 +97,7 @@ final class Operator {
       return;
     }
     long to = others.get(random.nextInt(others.size())).id;
-    world.courier.ask(
+    world.transport.ask(
         asked,
         (life, context) ->
             life.raft.status().leaderId() == asked.id
@@ -140,7 +140,7 @@ final class Operator {
   }
 
   private void propose(Member asked, String what, Command.Builder command) {
-    world.courier.<ReplyBuffer>ask(
+    world.transport.<ReplyBuffer>ask(
         asked,
         (life, context) -> life.proposer.propose(context, command),
         answer -> counted(what, answer));

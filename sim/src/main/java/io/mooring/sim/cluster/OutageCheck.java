@@ -59,7 +59,7 @@ final class OutageCheck {
       return; // the cluster is too slow to answer within a renewal interval
     }
     renewRegularly();
-    term = world.truth.last().term();
+    term = world.reference.last().term();
     watch(TTL_NS + 2 * Settings.SECOND);
     if (instances.stream().anyMatch(each -> each.lease.goneNs() == null)) {
       world.count("leases held");
@@ -87,7 +87,7 @@ final class OutageCheck {
       world.run(RENEWAL_NS);
     }
     instances.subList(0, INSTANCES - 1).forEach(this::renew);
-    if (world.truth.changes().stream().anyMatch(change -> change.key().equals(lock))) {
+    if (world.reference.changes().stream().anyMatch(change -> change.key().equals(lock))) {
       locker.exempt = "it has a lock";
     }
   }
@@ -116,8 +116,8 @@ final class OutageCheck {
   private void watch(long forNs) {
     for (long untilNs = world.nowNs() + forNs; world.nowNs() < untilNs; ) {
       world.run(50 * Settings.MS);
-      if (world.truth.last().term() != term) {
-        term = world.truth.last().term();
+      if (world.reference.last().term() != term) {
+        term = world.reference.last().term();
         for (Instance instance : instances) {
           instance.startedNs = world.nowNs();
           instance.exempt = "this leader has never seen it renewed";

@@ -70,13 +70,13 @@ final class PermissionClient {
   }
 
   private void later() {
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         random.nextLong(PAUSE_NS),
         () -> {
           if (stopped) {
             return;
           }
-          AuthTable auth = world.truth.auth();
+          AuthTable auth = world.reference.auth();
           if (auth.enabled()) {
             round(KeySpace.bytes("guest/" + rounds++));
           } else {
@@ -121,7 +121,7 @@ final class PermissionClient {
 
   /** Sends a change to any member, and continues if it is acknowledged. */
   private void change(AuthCommand.Builder change, Runnable next) {
-    world.courier.ask(
+    world.transport.ask(
         world.anyMember(),
         (life, context) -> life.proposer.submit(context, Command.newBuilder().setAuth(change)),
         answer -> {
@@ -134,7 +134,7 @@ final class PermissionClient {
   /** Reads a key as the guest from any member, and continues if that member has decided. */
   private void expect(ByteString key, boolean allowed, Runnable next) {
     Member asked = world.anyMember();
-    world.courier.ask(
+    world.transport.ask(
         asked,
         (life, context) -> mayRead(life, context, key),
         answer -> {

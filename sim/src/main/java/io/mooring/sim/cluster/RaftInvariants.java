@@ -184,7 +184,7 @@ final class RaftInvariants {
       voted.add(member.id); // a single voter sends no request, so only its disk shows its vote
     }
     quorum(life, "R1 %s leads", voted::contains);
-    EntryId last = world.truth.last();
+    EntryId last = world.reference.last();
     that(
         last.term() >= term || life.raft.status().lastIndex() >= last.index(),
         () -> "R7 " + member + " leads term " + term + " and lacks " + last);
@@ -201,7 +201,7 @@ final class RaftInvariants {
     RaftStatus status = before.getOrDefault(life.member, life.raft.status());
     long knownIndex = coreApplied.getOrDefault(life.member, life.raft.coreAppliedIndex());
     Collection<List<Long>> possible =
-        world.truth.voters(knownIndex, life.apply.view().appliedIndex());
+        world.reference.voters(knownIndex, life.apply.view().appliedIndex());
     that(
         possible.stream()
             .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size()),
@@ -267,7 +267,7 @@ final class RaftInvariants {
   private void commits(RunningMember life, RaftStatus status) {
     Long beginning = beginningOfTerm.get(status.term());
     // A member that is alone sends no entries, so only the reference sees the first of its term.
-    boolean committedInTerm = world.truth.last().term() == status.term();
+    boolean committedInTerm = world.reference.last().term() == status.term();
     that(
         committedInTerm || (beginning != null && status.commitIndex() >= beginning),
         () -> "R10 " + life.member + " commits only older terms: " + status);
@@ -318,7 +318,7 @@ final class RaftInvariants {
           stands(entry);
           boolean mustBe = entry.index() <= life.member.appliedIndex;
           that(
-              !mustBe || world.truth.entry(entry.index()).term() == entry.term(),
+              !mustBe || world.reference.entry(entry.index()).term() == entry.term(),
               () -> "R8 " + life.member + " finds another entry at " + entry.index());
         }
       }

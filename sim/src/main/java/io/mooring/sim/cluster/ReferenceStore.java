@@ -14,8 +14,8 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.Lease;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
-import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.CommandEntry;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
@@ -93,7 +93,8 @@ final class ReferenceStore implements AutoCloseable {
       Command command = CommandCodec.decode(data);
       WriteBatch batch = engine.begin();
       outcomes.add(
-          machine.apply(batch, index, entry.term(), command, recorded, ResponseBudget.unlimited()));
+          machine.apply(
+              batch, index, entry.term(), command, recorded, InlineReadBudget.unlimited()));
       machine.commit(batch);
     }
     hashes.add(machine.stateHash());

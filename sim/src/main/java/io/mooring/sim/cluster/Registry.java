@@ -33,7 +33,7 @@ final class Registry {
 
   void start() {
     if (world.settings.guard() != Settings.Guard.OFF) {
-      world.courier.loop.timer(RENEWAL_NS, this::renewAll);
+      world.transport.loop.timer(RENEWAL_NS, this::renewAll);
     }
   }
 
@@ -53,7 +53,7 @@ final class Registry {
       world.leases.grant(TTL_SECONDS, this::register);
     }
     boolean outage = random.nextInt(6) == 0;
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         outage ? TTL_NS + random.nextLong(TTL_NS) : RENEWAL_NS, this::renewAll);
   }
 

@@ -136,7 +136,7 @@ final class Run {
     world.registry.start();
     world.permissions.start();
     world.operator.start();
-    world.trouble.start();
+    world.injector.start();
     world.run(lengthNs);
     heal();
     judge();
@@ -153,7 +153,7 @@ final class Run {
   }
 
   private void heal() {
-    world.trouble.end();
+    world.injector.end();
     world.operator.stop();
     world.permissions.stop();
     world.leaseHolder.stop();
@@ -171,18 +171,18 @@ final class Run {
       new OutageCheck(world).run();
       world.await("members agree", CONVERGE_NS, this::agreed);
     }
-    CommittedLog log = new CommittedLog(world.truth.changes());
+    CommittedLog log = new CommittedLog(world.reference.changes());
     world.await("followers hear all", CONVERGE_NS, () -> heardAll(log));
     for (Member member : world.members()) {
       RunningMember life = life(member);
-      world.truth.content(member.id, life.apply.view());
+      world.reference.content(member.id, life.apply.view());
       boolean leads = life.raft.status().leaderId() == member.id;
       that(leads || !world.network.sends(member), member + " sends a state and does not lead");
     }
   }
 
   private boolean agreed() {
-    long last = world.truth.last().index();
+    long last = world.reference.last().index();
     return world.members().stream()
         .map(Member::life)
         .allMatch(life -> life != null && life.serving && life.apply.view().appliedIndex() == last);
@@ -208,15 +208,15 @@ final class Run {
   private void judge() {
     List<Operation> history = new ArrayList<>();
     world.clients.forEach(client -> history.addAll(client.history()));
-    CommittedLog log = new CommittedLog(world.truth.changes());
+    CommittedLog log = new CommittedLog(world.reference.changes());
     Report report = Verdicts.judge(history, log, List.of(), List.of());
     world.followers.forEach(follower -> follower.judge(log, report));
     wholeAppends(log, report);
     report.judged("ended leases", world.leases.judge());
-    report.judged("hashes compared", world.truth.hashesCompared());
-    report.judged("outcomes compared", world.truth.outcomesCompared());
-    report.judged("recoveries", world.witness.recoveries());
-    report.judged("terms", world.witness.terms());
+    report.judged("hashes compared", world.reference.hashesCompared());
+    report.judged("outcomes compared", world.reference.outcomesCompared());
+    report.judged("recoveries", world.invariants.recoveries());
+    report.judged("terms", world.invariants.terms());
     that(report.problems().isEmpty(), String.join("\n", report.problems()));
     verdicts = report;
   }
@@ -246,7 +246,7 @@ final class Run {
     for (Member member : world.members()) {
       RunningMember life = life(member);
       life.checkNothingLeft();
-      ends.add(life.stop(world.courier.loop));
+      ends.add(life.stop(world.transport.loop));
     }
     world.await(
         "members stop", 20 * Settings.SECOND, () -> ends.stream().allMatch(Future::isComplete));
@@ -254,7 +254,7 @@ final class Run {
 
   /** Restarts all members and checks that their disks hold the complete and intact state (C9). */
   private void audit() {
-    long last = world.truth.last().index();
+    long last = world.reference.last().index();
     for (Member member : world.members()) {
       member.stopped();
       BitRot.check(member);
@@ -267,8 +267,10 @@ final class Run {
             world.members().stream()
                 .map(Member::life)
                 .allMatch(life -> life != null && life.serving));
-    that(world.truth.last().index() >= last, "P5 the end of the log is gone");
-    world.members().forEach(member -> world.truth.content(member.id, life(member).apply.view()));
+    that(world.reference.last().index() >= last, "P5 the end of the log is gone");
+    world
+        .members()
+        .forEach(member -> world.reference.content(member.id, life(member).apply.view()));
   }
 
   /**

@@ -152,17 +152,17 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     MvccEngine engine = openStores();
     apply = new ApplyDriver(applyLoop, engine, pins, this, this::fatal);
     // In most lives one key is large already. About twenty writes are applied while it is deleted.
-    apply.deleteOn(deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, 10_000);
+    apply.runLargeDeletesOn(deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, 10_000);
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
-    world.truth.published(member.id, apply.view());
-    world.truth.content(member.id, apply.view());
-    world.witness.opened(this);
+    world.reference.published(member.id, apply.view());
+    world.reference.content(member.id, apply.view());
+    world.invariants.opened(this);
     states =
         new SnapshotService(
             transferLoop,
             this::readRange,
             apply,
-            member.shelf,
+            member.engines,
             (directory, listener, bytes) -> openEngine(directory, listener),
             new Listener(),
             this);
@@ -189,9 +189,9 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     try {
       boolean exists = SegmentLog.exists(member.disk);
       if (exists) {
-        member.shelf.settle(SegmentLog.beginning(member.disk, config));
+        member.engines.settle(SegmentLog.beginning(member.disk, config));
       }
-      MvccEngine engine = openEngine(member.shelf.live(), new Listener());
+      MvccEngine engine = openEngine(member.engines.live(), new Listener());
       log =
           exists
               ? SegmentLog.open(member.disk, config, filesLoop, engine.state().appliedIndex())
@@ -216,7 +216,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   }
 
   private MvccEngine openEngine(Path directory, EngineListener listener) {
-    return member.shelf.open(
+    return member.engines.open(
         ConfigBuilder.from(EngineConfig.of(directory, listener, pins))
             .with(EngineConfig::maxBacklogEntries, 100)
             .build());
@@ -365,7 +365,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
       engineLoop.timer(
           member.random.nextLong(200 * Settings.MS),
           () -> {
-            member.shelf.write();
+            member.engines.write();
             writeLater();
           });
     }
@@ -386,7 +386,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   }
 
   private void answered(long index, Outcome outcome) {
-    world.truth.outcome(member.id, index, outcome);
+    world.reference.outcome(member.id, index, outcome);
   }
 
   @Override
@@ -398,9 +398,9 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   public void applied(View view) {
     world.trace.detail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
-    world.truth.published(member.id, view);
+    world.reference.published(member.id, view);
     if (view.engine() instanceof RangeTombstoneEngine) {
-      world.count("preview");
+      world.count("large delete");
     }
     raft.applied(view);
   }
@@ -410,9 +410,9 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   @Override
   public void send(List<Message> messages) {
     for (Message message : messages) {
-      world.witness.sends(this, message);
+      world.invariants.sends(this, message);
       world.network.send(message);
-      world.trouble.sends(this, message);
+      world.injector.sends(this, message);
     }
   }
 
@@ -438,7 +438,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
         .onSuccess(
             installed -> {
               if (installed) {
-                world.trouble.installed(this, snapshot);
+                world.injector.installed(this, snapshot);
               }
             });
   }
@@ -506,7 +506,8 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   /** Lets the next write of the engine fail, which must end the member. */
   void failEngine() {
     engineFails = true;
-    member.shelf.failWrites(new EngineException(EngineException.Kind.IO, "simulated fault", null));
+    member.engines.failWrites(
+        new EngineException(EngineException.Kind.IO, "simulated fault", null));
   }
 
   /** Makes each write to the log take {@code writeNs} from now on. */
@@ -589,8 +590,8 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     @Override
     public Future<Void> load(Loop caller, SnapshotMetadata transfer) {
       world.count("loading");
-      world.witness.loads(RunningMember.this, transfer.last());
-      world.trouble.loads();
+      world.invariants.loads(RunningMember.this, transfer.last());
+      world.injector.loads();
       Promise<Void> begins = caller.promise();
       raftLoop.timer(member.nextLoadingNs(), begins::complete);
       return begins.future().compose(begun -> states.load(caller, transfer));

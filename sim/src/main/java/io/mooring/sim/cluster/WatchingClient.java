@@ -55,7 +55,7 @@ final class WatchingClient {
   }
 
   void start() {
-    world.courier.loop.timer(
+    world.transport.loop.timer(
         random.nextLong(4 * Settings.SECOND),
         () -> {
           if (!stopped) {
@@ -247,7 +247,7 @@ final class WatchingClient {
         return;
       }
       // Responses of one stream arrive in order, so only the reading of a response is delayed.
-      world.courier.loop.execute(() -> heard(this, response));
+      world.transport.loop.execute(() -> heard(this, response));
       if (wasFull && session != null && !closed) {
         wasFull = false;
         session.drained();

@@ -37,10 +37,10 @@ final class World implements AutoCloseable {
   final Settings settings;
   final SimScheduler scheduler;
   final Trace trace;
-  final ReferenceStore truth;
-  final RaftInvariants witness;
+  final ReferenceStore reference;
+  final RaftInvariants invariants;
   final Network network;
-  final Transport courier;
+  final Transport transport;
   final List<Client> clients = new ArrayList<>();
   final List<WatchingClient> followers = new ArrayList<>();
   final LeaseHistory leases = new LeaseHistory(this);
@@ -49,7 +49,7 @@ final class World implements AutoCloseable {
   final Registry registry;
   final PermissionClient permissions;
   final Operator operator;
-  final FaultInjector trouble;
+  final FaultInjector injector;
   final Map<String, Integer> counts = new TreeMap<>();
   final Map<String, Integer> faults = new TreeMap<>();
   BooleanSupplier canceled = () -> false;
@@ -71,8 +71,8 @@ final class World implements AutoCloseable {
     scheduler = new SimScheduler(random.nextLong());
     trace = new Trace(scheduler::nowNs);
     try {
-      Path directory = Files.createDirectories(root.resolve("truth"));
-      truth =
+      Path directory = Files.createDirectories(root.resolve("reference"));
+      reference =
           new ReferenceStore(
               new MemoryEngineProvider()
                   .open(
@@ -86,9 +86,9 @@ final class World implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    witness = new RaftInvariants(this);
+    invariants = new RaftInvariants(this);
     network = new Network(this);
-    courier = new Transport(this);
+    transport = new Transport(this);
     for (long id = 1; id <= settings.voters(); id++) {
       add(id, null);
     }
@@ -101,7 +101,7 @@ final class World implements AutoCloseable {
     followers.add(new WatchingClient(this, 2, "r/"));
     leaseHolder = new LeaseHolder(this);
     operator = new Operator(this);
-    trouble = new FaultInjector(this);
+    injector = new FaultInjector(this);
     permissions = new PermissionClient(this);
     longLeaseHolder = new LongLeaseHolder(this);
     registry = new Registry(this);
@@ -179,7 +179,7 @@ final class World implements AutoCloseable {
   void bury(Member member) {
     crash(member, false);
     member.buried = true;
-    member.shelf.closeAll();
+    member.engines.closeAll();
     members.remove(member.id);
     all = List.copyOf(members.values());
   }
@@ -194,7 +194,7 @@ final class World implements AutoCloseable {
   // Called by members.
 
   void committed(RunningMember life, Entry entry) {
-    if (truth.committed(entry)) {
+    if (reference.committed(entry)) {
       trace.detail("member %d commits %d of term %d", life.member.id, entry.index(), entry.term());
     }
     life.member.appliedIndex = Math.max(life.member.appliedIndex, entry.index());
@@ -238,7 +238,7 @@ final class World implements AutoCloseable {
     } catch (LogException ofDisk) {
       syncFailed(ofDisk);
     }
-    witness.look();
+    invariants.look();
     if (fault != null) {
       throw fault;
     }
@@ -296,8 +296,8 @@ final class World implements AutoCloseable {
       if (life != null) {
         life.kill();
       }
-      member.shelf.closeAll();
+      member.engines.closeAll();
     }
-    truth.close();
+    reference.close();
   }
 }

@@ -61,7 +61,7 @@ class CatchUpTest {
             .setKey(ByteString.copyFromUtf8("key"))
             .setValue(ByteString.copyFrom(new byte[100]))
             .build();
-    world.courier.call(
+    world.transport.call(
         through,
         (life, context) -> life.kv.put(context, request),
         PutResponse.parser(),

@@ -47,7 +47,7 @@ class ClusterSimTest {
           "flipped bit found",
           "installed",
           "compaction",
-          "preview",
+          "large delete",
           "lost",
           "doubled",
           "power loss",

@@ -54,7 +54,7 @@ class LeaderChangeTest {
   private void write(Member through) {
     long beganNs = world.nowNs();
     PutRequest request = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
-    world.courier.call(
+    world.transport.call(
         through,
         (life, context) -> life.kv.put(context, request),
         PutResponse.parser(),
@@ -81,7 +81,7 @@ class LeaderChangeTest {
   }
 
   private Future<Void> transfer(Member from, Member to) {
-    return life(from).raft.transfer(world.courier.loop, to.id, Long.MAX_VALUE);
+    return life(from).raft.transfer(world.transport.loop, to.id, Long.MAX_VALUE);
   }
 
   @Test

@@ -67,13 +67,13 @@ class StandstillTest {
             .setKey(ByteString.copyFromUtf8("key"))
             .setValue(ByteString.copyFrom(new byte[100]))
             .build();
-    world.courier.call(
+    world.transport.call(
         through,
         (life, context) -> life.kv.put(context, request),
         PutResponse.parser(),
         answer -> {
           written += answer.ok() ? 1 : 0;
-          world.courier.loop.timer(20 * Settings.MS, () -> write(through));
+          world.transport.loop.timer(20 * Settings.MS, () -> write(through));
         });
   }
 
@@ -81,7 +81,7 @@ class StandstillTest {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build();
     boolean[] granted = {false};
-    world.courier.call(
+    world.transport.call(
         through,
         (life, context) ->
             life.proposer.propose(context, Command.newBuilder().setLeaseGrant(request)),
@@ -97,7 +97,7 @@ class StandstillTest {
    */
   private void renew() {
     for (Member member : world.members()) {
-      world.courier.<long[]>ask(
+      world.transport.<long[]>ask(
           member,
           (life, context) ->
               renews && life.raft.status().leaderId() == member.id
@@ -105,7 +105,7 @@ class StandstillTest {
                   : Future.failedFuture(EtcdError.NOT_LEADER.exception()),
           answer -> renewedNs = answer.ok() ? world.nowNs() : renewedNs);
     }
-    world.courier.loop.timer(RENEWAL_NS, this::renew);
+    world.transport.loop.timer(RENEWAL_NS, this::renew);
   }
 
   @Test
@@ -131,17 +131,17 @@ class StandstillTest {
     world.run(15 * ELECTION_TIMEOUT_NS);
     assertThat(written).as("writes go on").isGreaterThan(before + 200);
     assertThat(leaderNow()).isNotSameAs(old);
-    assertThat(world.truth.leaseGoneNs(LEASE)).as("a lease that is renewed").isNull();
+    assertThat(world.reference.leaseGoneNs(LEASE)).as("a lease that is renewed").isNull();
 
     world.run(5 * ELECTION_TIMEOUT_NS); // the old leader's disk works again
     assertThat(life(old).raft.status().leaderId()).isEqualTo(leaderNow().id);
     assertThat(life(old).apply.view().appliedIndex())
-        .isGreaterThan(world.truth.last().index() - 20);
+        .isGreaterThan(world.reference.last().index() - 20);
     renews = false;
     world.await(
         "the lease ends",
         (TTL_SECONDS + 2) * Settings.SECOND,
-        () -> world.truth.leaseGoneNs(LEASE) != null);
+        () -> world.reference.leaseGoneNs(LEASE) != null);
   }
 
   /** The machine is busy for ten times the lease's TTL, as with a delete of millions of keys. */
@@ -159,7 +159,7 @@ class StandstillTest {
       assertThat(world.nowNs() - renewedNs).isLessThan(RENEWAL_NS + 300 * Settings.MS);
     }
     assertThat(leaderNow()).isSameAs(leader);
-    assertThat(world.truth.leaseGoneNs(LEASE)).isNull();
+    assertThat(world.reference.leaseGoneNs(LEASE)).isNull();
   }
 
   @Test
@@ -172,7 +172,7 @@ class StandstillTest {
     life(leader).pause(life(leader).applyLoop, 5 * Settings.SECOND);
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(LEASE).build();
     boolean[] revoked = {false};
-    world.courier.call(
+    world.transport.call(
         world.members().get(leader.id == 1 ? 1 : 0),
         (life, context) -> life.lease.revoke(context, request),
         LeaseRevokeResponse.parser(),

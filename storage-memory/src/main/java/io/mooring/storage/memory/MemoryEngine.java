@@ -23,15 +23,15 @@ import org.slf4j.LoggerFactory;
 /**
  * An engine that keeps the whole store in persistent trees on the heap. A commit creates a new
  * {@link Root}. A snapshot is a reference to a root, so it costs nothing. After a crash, the newest
- * snapshot file has most of the store and the log has the rest.
+ * checkpoint has most of the store and the log has the rest.
  */
 final class MemoryEngine implements MvccEngine {
 
   static final String NAME = "memory";
 
   /**
-   * A store up to this size is written to a snapshot file when it closes, which takes about a fifth
-   * of a second.
+   * A store up to this size is written to a checkpoint when it closes, which takes about a fifth of
+   * a second.
    */
   private static final long CLOSE_WRITES_BYTES = 64L << 20;
 
@@ -42,8 +42,8 @@ final class MemoryEngine implements MvccEngine {
 
   private final EngineConfig config;
   private final EngineListener listener;
-  private final SnapshotFiles files;
-  private final SnapshotWriter writer;
+  private final CheckpointFiles files;
+  private final CheckpointWriter writer;
   private final Reclaimer reclaimer;
   private final LongAdder openSnapshots = new LongAdder();
   private volatile Root root = Root.empty();
@@ -52,26 +52,26 @@ final class MemoryEngine implements MvccEngine {
   // Apply thread only.
   private boolean batchOpen;
 
-  private MemoryEngine(EngineConfig config, SnapshotFiles files) {
+  private MemoryEngine(EngineConfig config, CheckpointFiles files) {
     this.config = config;
     this.files = files;
     listener = config.listener();
     reclaimer = new Reclaimer(config.pins());
-    writer = new SnapshotWriter(this, files, listener);
+    writer = new CheckpointWriter(this, files, listener);
   }
 
   /**
-   * Loads the newest snapshot file of a directory, or an older one when the newest is damaged. The
+   * Loads the newest checkpoint of a directory, or an older one when the newest is damaged. The
    * caller must check from the applied index whether its log reaches back far enough.
    */
-  static MemoryEngine open(EngineConfig config, SnapshotDisk disk) {
-    SnapshotFiles files = new SnapshotFiles(config.directory(), disk);
+  static MemoryEngine open(EngineConfig config, CheckpointDisk disk) {
+    CheckpointFiles files = new CheckpointFiles(config.directory(), disk);
     try {
       files.removeTemporaries();
       List<Path> found = files.list();
       if (found.isEmpty()) {
         MemoryEngine empty = new MemoryEngine(config, files);
-        empty.writer.start(new SnapshotWriter.Durable(0, 0));
+        empty.writer.start(new CheckpointWriter.Durable(0, 0));
         return empty;
       }
       StringBuilder damage = new StringBuilder();
@@ -97,16 +97,16 @@ final class MemoryEngine implements MvccEngine {
    * Loads one file into a new engine. If the file is damaged, the engine is dropped; it has not
    * started any thread yet.
    */
-  private static MemoryEngine load(EngineConfig config, SnapshotFiles files, Path file)
+  private static MemoryEngine load(EngineConfig config, CheckpointFiles files, Path file)
       throws IOException {
     MemoryEngine engine = new MemoryEngine(config, files);
     try (TransferReader loader = TransferReader.into(engine)) {
-      SnapshotFiles.read(file, loader);
+      CheckpointFiles.read(file, loader);
     }
     Root loaded = engine.root;
     engine.reclaimer.allReclaimedBelow(loaded.state().compactRevision());
     engine.writer.start(
-        new SnapshotWriter.Durable(loaded.state().appliedIndex(), loaded.loggedBytes()));
+        new CheckpointWriter.Durable(loaded.state().appliedIndex(), loaded.loggedBytes()));
     return engine;
   }
 
@@ -156,16 +156,16 @@ final class MemoryEngine implements MvccEngine {
   }
 
   /**
-   * Limits the log that a restart must replay, which is everything since the newest snapshot file.
-   * The log may grow to the size of the store, so that a large store is not written out for every
-   * few megabytes of changes. At twice that size the commit waits for the snapshot writer.
+   * Limits the log that a restart must replay, which is everything since the newest checkpoint. The
+   * log may grow to the size of the store, so that a large store is not written out for every few
+   * megabytes of changes. At twice that size the commit waits for the checkpoint writer.
    */
   private void limitLog(Root next) {
     if (next.state().appliedIndex() == 0) {
       return; // a transfer is being loaded, so there is no log to replay yet
     }
     long bound = Math.max(config.maxBacklogBytes(), next.state().logicalBytes());
-    SnapshotWriter.Durable durable = writer.durable();
+    CheckpointWriter.Durable durable = writer.durable();
     long logged = next.loggedBytes() - durable.loggedBytes();
     if (logged > bound && !writer.busy()) {
       writer.request(next.state().appliedIndex());
@@ -184,7 +184,7 @@ final class MemoryEngine implements MvccEngine {
     return openSnapshot();
   }
 
-  /** Opens a snapshot. The snapshot writer may do this even while the engine is closing. */
+  /** Opens a snapshot. The checkpoint writer may do this even while the engine is closing. */
   MemorySnapshot openSnapshot() {
     return new MemorySnapshot(this, enter());
   }
@@ -290,7 +290,7 @@ final class MemoryEngine implements MvccEngine {
   @Override
   public EngineStats stats() {
     Root seen = root;
-    SnapshotWriter.Durable durable = writer.durable();
+    CheckpointWriter.Durable durable = writer.durable();
     long disk = files.bytesOnDisk();
     return new EngineStats(
         disk,
@@ -324,7 +324,7 @@ final class MemoryEngine implements MvccEngine {
 
   /**
    * Closes without waiting for open snapshots: they only hold heap memory, and all further calls on
-   * them fail. A small store is written to a snapshot file. For a large store that would delay the
+   * them fail. A small store is written to a checkpoint. For a large store that would delay the
    * stop of the member, so its newest commits remain only in the log, whose length is limited.
    */
   @Override

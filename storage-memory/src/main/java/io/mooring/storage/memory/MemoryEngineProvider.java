@@ -35,6 +35,6 @@ public final class MemoryEngineProvider implements EngineProvider {
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    return MemoryEngine.open(config, new SnapshotDisk());
+    return MemoryEngine.open(config, new CheckpointDisk());
   }
 }

@@ -37,10 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
  * What goes on during the delete of very many keys, and what waits. The background thread hangs.
  */
 @Covers("O10")
-class BackgroundDeleteTest {
+class LargeDeleteTest {
 
   private static final int KEYS = 10;
-  private static final int PREVIEW_BYTES = 1 << 20;
+  private static final int LARGE_DELETE_BYTES = 1 << 20;
 
   /** The revision after two ranges of {@link #KEYS} have been filled. */
   private static final long FILLED = 1 + 2 * KEYS;
@@ -53,7 +53,7 @@ class BackgroundDeleteTest {
   void fill() {
     fixture = new ApplyFixture(directory);
     background = fixture.scheduler.loop("delete");
-    fixture.driver.deleteOn(background, KEYS, PREVIEW_BYTES);
+    fixture.driver.runLargeDeletesOn(background, KEYS, LARGE_DELETE_BYTES);
     for (int i = 0; i < KEYS; i++) {
       fixture.add(put("a/" + i, "v"));
       fixture.add(put("b/" + i, "v"));
@@ -123,7 +123,7 @@ class BackgroundDeleteTest {
             .setAlarm(AlarmType.CORRUPT)
             .setMemberID(1);
     fixture.add(Command.newBuilder().setAlarm(alarm).build());
-    for (int i = 0; i <= BackgroundDelete.MAX_DELETES; i++) {
+    for (int i = 0; i <= LargeDelete.MAX_DELETES; i++) {
       Future<Outcome> delete = fixture.add(deletePrefix("a/"));
       fixture.run();
       assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
@@ -154,7 +154,7 @@ class BackgroundDeleteTest {
   @Test
   @Covers("R28")
   void writesWaitBehindTooManyLargeDeletes() {
-    for (int i = 0; i < BackgroundDelete.MAX_DELETES; i++) {
+    for (int i = 0; i < LargeDelete.MAX_DELETES; i++) {
       fixture.add(deletePrefix("a/"));
       for (int key = 0; key < KEYS; key++) {
         fixture.add(put("a/" + key, "again"));
@@ -230,7 +230,7 @@ class BackgroundDeleteTest {
   @Covers("R28")
   void writesWaitWhenThePreviewIsFull() {
     fixture.add(deletePrefix("a/"));
-    Future<Outcome> large = fixture.add(put("c", new byte[PREVIEW_BYTES], 0));
+    Future<Outcome> large = fixture.add(put("c", new byte[LARGE_DELETE_BYTES], 0));
     Future<Outcome> next = fixture.add(put("d", "v"));
     fixture.run();
     assertThat(large.isComplete()).isTrue();

@@ -11,8 +11,8 @@ import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
-import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.raft.CommandEntry;
 import io.mooring.raft.core.Entry;
 import java.util.ArrayDeque;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * not agree on which deletes are large. Only the real machine stores anything or keeps the state
  * hash. Confined to the apply thread, except for the rounds.
  */
-final class BackgroundDelete {
+final class LargeDelete {
 
   /**
    * The apply thread waits for a round that is at most this large, which is then the last: about
@@ -110,7 +110,7 @@ final class BackgroundDelete {
    * @param applyThread runs tasks between two batches of the preview
    * @param preview over the machine's engine, which has no open batch
    */
-  BackgroundDelete(
+  LargeDelete(
       Config config,
       Executor applyThread,
       FatalHandler fatal,
@@ -215,7 +215,7 @@ final class BackgroundDelete {
   private void delete(Entry entry, @Nullable Reply<Outcome> reply) {
     long beganNs = config.loop().nowNs();
     byte[] data = Check.present(CommandEntry.command(entry), "a delete without a command");
-    ResponseBudget budget = ApplyDriver.budgetFor(reply);
+    InlineReadBudget budget = ApplyDriver.budgetFor(reply);
     WriteBatch batch = engine.begin();
     Outcome outcome =
         machine.apply(
@@ -241,7 +241,12 @@ final class BackgroundDelete {
         } else {
           Command command = CommandCodec.decode(data);
           machine.apply(
-              batch, entry.index(), entry.term(), command, Effects.NONE, ResponseBudget.unwanted());
+              batch,
+              entry.index(),
+              entry.term(),
+              command,
+              Effects.NONE,
+              InlineReadBudget.unwanted());
         }
       }
       machine.commit(batch);

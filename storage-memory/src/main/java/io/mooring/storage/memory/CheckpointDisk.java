@@ -15,7 +15,7 @@ import java.util.Set;
  * The disk operations whose order and failures decide what a crash leaves behind. Tests replace
  * them.
  */
-class SnapshotDisk {
+class CheckpointDisk {
 
   private static final Set<StandardOpenOption> FRESH =
       Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.READ);

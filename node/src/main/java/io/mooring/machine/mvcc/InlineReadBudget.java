@@ -9,7 +9,7 @@ package io.mooring.machine.mvcc;
  * <p>Created for each command, and confined to the apply thread. It never influences what is
  * written or refused.
  */
-public final class ResponseBudget {
+public final class InlineReadBudget {
 
   /** Maximum number of keys to scan for the reply of one command; takes about 0.2 ms. */
   public static final int MAX_KEYS = 1_000;
@@ -23,7 +23,7 @@ public final class ResponseBudget {
   private int keysLeft;
   private long bytesLeft;
 
-  private ResponseBudget(boolean wanted, boolean bounded, int keys, long bytes) {
+  private InlineReadBudget(boolean wanted, boolean bounded, int keys, long bytes) {
     this.wanted = wanted;
     this.bounded = bounded;
     this.bytes = bytes;
@@ -34,29 +34,29 @@ public final class ResponseBudget {
   /**
    * Returns the budget of a command without a caller: nothing is read, and the reply is unusable.
    */
-  public static ResponseBudget unwanted() {
-    return new ResponseBudget(false, true, 0, 0);
+  public static InlineReadBudget unwanted() {
+    return new InlineReadBudget(false, true, 0, 0);
   }
 
   /** Returns the normal budget of a command whose caller waits. */
-  public static ResponseBudget small() {
+  public static InlineReadBudget small() {
     return of(MAX_KEYS, MAX_BYTES);
   }
 
   /** Returns a budget of some keys and bytes, which may be 0, for a command whose caller waits. */
-  public static ResponseBudget of(int keys, long bytes) {
-    return new ResponseBudget(true, true, keys, bytes);
+  public static InlineReadBudget of(int keys, long bytes) {
+    return new InlineReadBudget(true, true, keys, bytes);
   }
 
   /** Returns a budget without limits, for tests and for the comparison of members. */
-  public static ResponseBudget unlimited() {
-    return new ResponseBudget(true, false, Integer.MAX_VALUE, Long.MAX_VALUE);
+  public static InlineReadBudget unlimited() {
+    return new InlineReadBudget(true, false, Integer.MAX_VALUE, Long.MAX_VALUE);
   }
 
   /**
    * Returns the budget of a command that returns at most one value, which is always read at once.
    */
-  public ResponseBudget forOneValue() {
+  public InlineReadBudget forOneValue() {
     return wanted && !available() ? unlimited() : this;
   }
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshot files on failing disks and in damaged directories. */
-class SnapshotFilesTest {
+class CheckpointFilesTest {
 
   @TempDir Path directory;
 
@@ -53,7 +53,7 @@ class SnapshotFilesTest {
       };
 
   /** Records the disk operations and fails at one of them. */
-  private static final class FailingDisk extends SnapshotDisk {
+  private static final class FailingDisk extends CheckpointDisk {
     private final List<String> steps = new ArrayList<>();
     private final String failAt;
 
@@ -134,7 +134,7 @@ class SnapshotFilesTest {
   void nothingIsRetriedAfterAFaultAndDurableDataStays() {
     for (String step : new String[] {"create", "write", "force", "rename", "force directory"}) {
       failures.clear();
-      MvccEngine before = open(new SnapshotDisk());
+      MvccEngine before = open(new CheckpointDisk());
       long index = before.state().appliedIndex() + 1;
       put(before, index);
       assertThat(before.sync()).isEqualTo(index);
@@ -155,7 +155,7 @@ class SnapshotFilesTest {
       assertThat(disk.steps).as("nothing is tried again").hasSize(steps);
       assertThat(failures).as("reported once").hasSize(1);
 
-      MvccEngine after = open(new SnapshotDisk());
+      MvccEngine after = open(new CheckpointDisk());
       assertThat(after.state().appliedIndex()).isBetween(index, index + 1);
       after.close();
     }
@@ -193,7 +193,7 @@ class SnapshotFilesTest {
     for (String name : list()) {
       Files.write(directory.resolve(name), new byte[100]);
     }
-    assertThatThrownBy(() -> open(new SnapshotDisk()))
+    assertThatThrownBy(() -> open(new CheckpointDisk()))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT))
         .hasMessageContaining(name(1))
@@ -210,7 +210,7 @@ class SnapshotFilesTest {
     crc.update(header, 0, 12);
     ByteBuffer.wrap(header).putInt(12, (int) crc.getValue());
     Files.write(file(2), header);
-    assertThatThrownBy(() -> open(new SnapshotDisk()))
+    assertThatThrownBy(() -> open(new CheckpointDisk()))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.INCOMPATIBLE))
         .hasMessageContaining("format version 7")
@@ -231,10 +231,10 @@ class SnapshotFilesTest {
 
   @Test
   @Covers({"R25", "S11"})
-  void aLongLogCausesASnapshotFileInTheBackground() throws Exception {
+  void aLongLogCausesACheckpointInTheBackground() throws Exception {
     EngineConfig config =
         new EngineConfig(directory, listener, new PinRegistry(), 0, 1_000, 100_000);
-    MvccEngine engine = MemoryEngine.open(config, new SnapshotDisk());
+    MvccEngine engine = MemoryEngine.open(config, new CheckpointDisk());
     for (long index = 1; index <= 100; index++) {
       put(engine, index);
     }
@@ -249,13 +249,13 @@ class SnapshotFilesTest {
     assertOpensAt(100);
   }
 
-  private MvccEngine open(SnapshotDisk disk) {
+  private MvccEngine open(CheckpointDisk disk) {
     return MemoryEngine.open(EngineConfig.of(directory, listener, new PinRegistry()), disk);
   }
 
   /** Commits the indexes 1 to n and writes a file for each. */
   private void write(int commits) {
-    MvccEngine engine = open(new SnapshotDisk());
+    MvccEngine engine = open(new CheckpointDisk());
     for (int index = 1; index <= commits; index++) {
       put(engine, index);
       engine.sync();
@@ -273,7 +273,7 @@ class SnapshotFilesTest {
 
   /** Checks what the engine loads. Writes no new file, because everything is already durable. */
   private void assertOpensAt(long appliedIndex) {
-    MvccEngine engine = open(new SnapshotDisk());
+    MvccEngine engine = open(new CheckpointDisk());
     assertThat(engine.state().appliedIndex()).isEqualTo(appliedIndex);
     assertThat(engine.durableIndex()).isEqualTo(appliedIndex);
     assertThat(engine.state().keyCount()).isEqualTo(appliedIndex);

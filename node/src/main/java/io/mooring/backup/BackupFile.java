@@ -15,13 +15,13 @@ import java.util.HexFormat;
  * is 32 bytes longer than a number of disk sectors. A database that was copied out of a data
  * directory has no such hash.
  */
-public final class SnapshotFile {
+public final class BackupFile {
 
   private static final int HASH_BYTES = 32;
   private static final int SECTOR_BYTES = 512;
   private static final int READ_BYTES = 1 << 20;
 
-  private SnapshotFile() {}
+  private BackupFile() {}
 
   /** Computes the SHA-256 of a database. The hash behind it, if there is one, does not count. */
   public static byte[] digest(Path file) throws IOException {

@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * that exists may be a mount point or have an owner of its own, so it stays: the staging directory
  * is inside, and {@code member} moves up. The next restore removes the rest of one that was killed.
  */
-public final class SnapshotRestore {
+public final class BackupRestore {
 
   private final NodeConfig config;
   private final Revisions revisions;
@@ -65,7 +65,7 @@ public final class SnapshotRestore {
    * @param config name, directory and engine of the member, and its cluster
    * @param progress called with the number of loaded revisions
    */
-  public SnapshotRestore(NodeConfig config, Revisions revisions, LongConsumer progress) {
+  public BackupRestore(NodeConfig config, Revisions revisions, LongConsumer progress) {
     this.config = config;
     this.revisions = revisions;
     this.progress = progress;

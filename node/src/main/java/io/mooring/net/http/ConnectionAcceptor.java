@@ -31,15 +31,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes connections that begin with a TLS handshake on a port without TLS. Otherwise both sides
- * would wait for ever: the client for an answer to its ClientHello, and the HTTP/1 decoder for the
- * end of the request line. A port with {@link OptionalTls} gets TLS for such connections. On a port
- * with TLS, handshakes are limited by a {@link HandshakeLimit}. One instance serves all listeners
- * of a member. Any thread.
+ * Receives every connection that a listener of the member accepts, before Vert.x reads from it.
+ *
+ * <ol>
+ *   <li>{@link ClientConnections#admit} counts it, or closes it if there are too many.
+ *   <li>On a port with TLS, its handshake is subject to a {@link HandshakeLimit}.
+ *   <li>If it begins with a TLS handshake on a plaintext port, it gets the {@link OptionalTls} of
+ *       that port, or else is closed. Otherwise both sides would wait for ever: the client for an
+ *       answer to its ClientHello, and the HTTP/1 decoder for the end of the request line.
+ * </ol>
+ *
+ * Any thread.
  */
-public final class TlsOnPlaintextDetector {
+public final class ConnectionAcceptor {
 
-  private static final Logger LOG = LoggerFactory.getLogger(TlsOnPlaintextDetector.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionAcceptor.class);
 
   /** Content type of a TLS record that carries a handshake; no HTTP request begins with it. */
   private static final byte HANDSHAKE = 0x16;
@@ -47,15 +53,15 @@ public final class TlsOnPlaintextDetector {
   private final HandshakeLimit handshakes;
   private final ClientConnections connections;
   private final List<OptionalTls> optional = new CopyOnWriteArrayList<>();
-  private final LongAdder count = new LongAdder();
+  private final LongAdder tlsOnPlaintext = new LongAdder();
 
   /**
-   * Creates a detector.
+   * Creates the acceptor of a member.
    *
    * @param connections decides whether a connection is admitted
    * @param handshakes limits those of connections with TLS
    */
-  public TlsOnPlaintextDetector(ClientConnections connections, HandshakeLimit handshakes) {
+  public ConnectionAcceptor(ClientConnections connections, HandshakeLimit handshakes) {
     this.connections = connections;
     this.handshakes = handshakes;
   }
@@ -70,14 +76,14 @@ public final class TlsOnPlaintextDetector {
     optional.add(tls);
   }
 
-  /** Returns the number of connections that were closed. */
-  public long count() {
-    return count.sum();
+  /** Returns how many connections were closed for a TLS handshake on a plaintext port. */
+  public long tlsOnPlaintext() {
+    return tlsOnPlaintext.sum();
   }
 
   private void report(@Nullable SocketAddress from) {
-    count.increment();
-    LOG.warn("{} speaks TLS to a port that does not", from);
+    tlsOnPlaintext.increment();
+    LOG.warn("{} sent a TLS handshake to a plaintext port", from);
   }
 
   /** Receives accepted connections, which are the messages in a listening socket's pipeline. */

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The snapshot files of a directory. Each file is a transfer stream, named after its applied index.
+ * The checkpoints of a directory. Each file is a transfer stream, named after its applied index.
  *
  * <pre>
  *   00000000000f4240.snapshot    complete, verified, durable
@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * The two newest files are kept: if the newest is damaged, the member replays more log instead of
  * losing the store.
  */
-final class SnapshotFiles {
+final class CheckpointFiles {
 
   private static final String SUFFIX = ".snapshot";
   private static final String TEMPORARY = ".tmp";
@@ -43,11 +43,11 @@ final class SnapshotFiles {
   private static final long MAX_CHUNK_BYTES = 1L << 30;
 
   private final Path directory;
-  private final SnapshotDisk disk;
+  private final CheckpointDisk disk;
   private volatile long bytesOnDisk;
   private volatile long unfinishedBytes;
 
-  SnapshotFiles(Path directory, SnapshotDisk disk) {
+  CheckpointFiles(Path directory, CheckpointDisk disk) {
     this.directory = directory;
     this.disk = disk;
   }

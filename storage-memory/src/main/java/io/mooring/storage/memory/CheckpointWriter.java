@@ -8,19 +8,19 @@ import java.nio.file.FileSystemException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes snapshot files on its own thread, one at a time, always from the newest root. Commits
- * request a file when the log has become long; {@code sync} requests one too.
+ * Writes checkpoints on its own thread, one at a time, always from the newest root. Commits request
+ * a file when the log has become long; {@code sync} requests one too.
  *
  * <p>The first fault is final. After a failed fsync the content of the disk is unknown, so the
  * writer reports the fault to the engine and never tries again.
  */
-final class SnapshotWriter {
+final class CheckpointWriter {
 
   /** Position of the newest complete file. */
   record Durable(long appliedIndex, long loggedBytes) {}
 
   private final MemoryEngine engine;
-  private final SnapshotFiles files;
+  private final CheckpointFiles files;
   private final EngineListener listener;
   private final Thread thread;
   private final Object lock = new Object();
@@ -36,7 +36,7 @@ final class SnapshotWriter {
   private volatile @Nullable EngineException failure;
   private volatile boolean busy;
 
-  SnapshotWriter(MemoryEngine engine, SnapshotFiles files, EngineListener listener) {
+  CheckpointWriter(MemoryEngine engine, CheckpointFiles files, EngineListener listener) {
     this.engine = engine;
     this.files = files;
     this.listener = listener;

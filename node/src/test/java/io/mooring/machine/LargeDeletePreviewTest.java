@@ -17,9 +17,9 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.mvcc.DeleteTarget;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
-import io.mooring.machine.mvcc.ResponseBudget;
 import io.mooring.machine.mvcc.Validation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * keys one by one, however far the base engine has followed it.
  */
 @Covers({"O10", "P25", "L1"})
-class PreviewTest {
+class LargeDeletePreviewTest {
 
   private static final int COMMANDS = 2_500;
   private static final byte[] FIRST_KEY = {0};
@@ -109,7 +109,7 @@ class PreviewTest {
         Command command = next(commands, plain);
         long index = preview.appliedIndex() + 1;
         Outcome outcome =
-            preview.apply(batch, index, 1, command, Effects.NONE, ResponseBudget.unlimited());
+            preview.apply(batch, index, 1, command, Effects.NONE, InlineReadBudget.unlimited());
         assertThat(outcome).as("entry %d: %s", index, command).isEqualTo(plain.apply(command));
         behind.add(command);
       }
@@ -134,7 +134,7 @@ class PreviewTest {
     RangeTombstoneEngine.Batch batch = engine.begin(large(command, preview, engine));
     long index = preview.appliedIndex() + 1;
     Outcome outcome =
-        preview.apply(batch, index, 1, command, Effects.NONE, ResponseBudget.unlimited());
+        preview.apply(batch, index, 1, command, Effects.NONE, InlineReadBudget.unlimited());
     preview.commit(batch);
     Outcome expected = plain.apply(command);
     assertThat(outcome.revision())

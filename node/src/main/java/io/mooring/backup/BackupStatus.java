@@ -18,13 +18,12 @@ import java.util.zip.CRC32C;
  * @param totalSize bytes of the database
  * @param version version of etcd's storage, empty if older than 3.6
  */
-public record SnapshotStatus(
-    int hash, long revision, long totalKey, long totalSize, String version) {
+public record BackupStatus(int hash, long revision, long totalKey, long totalSize, String version) {
 
   private static final long UNIT = 1000;
 
   /** Reads the status, and checks the whole file while doing so. */
-  public static SnapshotStatus read(Path file) throws IOException {
+  public static BackupStatus read(Path file) throws IOException {
     try (BoltReader database = BoltReader.open(file)) {
       Metadata metadata = Metadata.read(database);
       Count count = new Count(metadata.finishedCompaction());
@@ -42,7 +41,7 @@ public record SnapshotStatus(
               crc.update(value);
             });
       }
-      return new SnapshotStatus(
+      return new BackupStatus(
           (int) crc.getValue(),
           count.revision,
           count.keys,

@@ -54,7 +54,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code mooring snapshot restore} with a small database as etcd stores it. */
-class SnapshotRestoreTest {
+class BackupRestoreTest {
 
   private static final long LEASE = 0x77;
   private static final int KEYS = 300;
