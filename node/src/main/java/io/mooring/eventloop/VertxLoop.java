@@ -1,18 +1,18 @@
 package io.mooring.eventloop;
 
+import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
-import io.vertx.core.internal.ContextInternal;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** A loop that runs its tasks on a Vert.x event-loop context. */
 public final class VertxLoop implements Loop {
 
-  private final ContextInternal context;
+  private final VertxContext context;
   private final Vertx vertx;
   private final Consumer<Runnable> run;
 
@@ -44,7 +44,7 @@ public final class VertxLoop implements Loop {
   }
 
   private VertxLoop(Context context, Consumer<Runnable> run) {
-    this.context = (ContextInternal) context;
+    this.context = new VertxContext(context);
     this.vertx = context.owner();
     this.run = run;
   }
@@ -64,13 +64,13 @@ public final class VertxLoop implements Loop {
 
   /** Returns the wrapped context, to bind servers and clients to it. */
   public Context context() {
-    return context;
+    return context.context();
   }
 
   @Override
   public void execute(Runnable task) {
     // On the loop itself, context.execute would run the task immediately, inside its caller.
-    context.runOnContext(ignored -> run.accept(task));
+    context.context().runOnContext(ignored -> run.accept(task));
   }
 
   @Override

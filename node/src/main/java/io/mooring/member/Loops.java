@@ -9,11 +9,11 @@ import io.mooring.lease.LeaseVerticle;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ConnectionAcceptor;
 import io.mooring.net.tls.HandshakeLimit;
+import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.snapshot.SnapshotService;
 import io.vertx.core.Deployable;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.transport.Transport;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ public final class Loops {
     this.acceptor = acceptor;
     this.clientLoops = host.resources().processors();
     this.caller = new VertxLoop(vertx.getOrCreateContext());
-    this.peer = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+    this.peer = new VertxLoop(VertxContext.newEventLoopContext(vertx));
     this.log = new ThreadLoop(prefix + "log", fatal);
     this.files = new ThreadLoop(prefix + "log-files", fatal);
     this.apply = new ThreadLoop(prefix + "apply", fatal);
@@ -167,7 +167,7 @@ public final class Loops {
   /** All event loops. Vert.x does not watch the duration of the tasks that they get this way. */
   List<Executor> eventLoops() {
     List<Executor> all = new ArrayList<>();
-    ((VertxInternal) vertx).nettyEventLoopGroup().forEach(all::add);
+    VertxContext.eventLoops(vertx).forEach(all::add);
     return all;
   }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.vertx.VertxContext;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -19,7 +20,6 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -128,7 +128,7 @@ final class FrameChannel {
       pipeline.removeLast();
     }
 
-    EventLoop target = ((ContextInternal) loop.context()).nettyEventLoop();
+    EventLoop target = new VertxContext(loop.context()).eventLoop();
     if (channel.eventLoop() == target) {
       moved.complete(this);
       return;

@@ -1,11 +1,11 @@
 package io.mooring.peer;
 
 import io.mooring.base.Check;
-import io.mooring.eventloop.NettyChannel;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.dial.GrpcConnections;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.tls.Tls;
+import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -6,7 +6,8 @@ import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
-import io.mooring.eventloop.NettyChannel;
+import io.mooring.net.vertx.NettyChannel;
+import io.mooring.net.vertx.VertxAdapters;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.netty.channel.Channel;
 import io.vertx.core.AsyncResult;
@@ -16,8 +17,6 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.internal.http.HttpServerRequestInternal;
-import io.vertx.core.internal.http.HttpServerRequestWrapper;
 import io.vertx.grpc.common.GrpcHeaderNames;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.server.GrpcServer;
@@ -90,29 +89,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
       // vertx-grpc throws if a message has the compressed flag and the call names no encoding.
       request.headers().set(GrpcHeaderNames.GRPC_ENCODING, "identity");
     }
-    server.handle(new PausableRequest((HttpServerRequestInternal) request));
-  }
-
-  /**
-   * A request that ignores flow control after its end, where that of Vert.x throws. vertx-grpc
-   * queues the end like a message: it pauses the request if that fills its queue, and resumes it
-   * when the queue has drained.
-   */
-  private static final class PausableRequest extends HttpServerRequestWrapper {
-
-    PausableRequest(HttpServerRequestInternal request) {
-      super(request);
-    }
-
-    @Override
-    public HttpServerRequest pause() {
-      return isEnded() ? this : super.pause();
-    }
-
-    @Override
-    public HttpServerRequest resume() {
-      return isEnded() ? this : super.resume();
-    }
+    server.handle(VertxAdapters.pausableAfterEnd(request));
   }
 
   private void upgrade(HttpServerRequest request) {

@@ -1,6 +1,6 @@
 package io.mooring.peer;
 
-import io.mooring.eventloop.NettyChannel;
+import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionDecoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;

@@ -1,5 +1,6 @@
 package io.mooring.base;
 
+import io.mooring.net.vertx.VertxLoggers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -14,7 +15,7 @@ import org.apache.logging.log4j.core.config.Property;
 /** Collects lines of the log, each with its level, until it is closed. Any thread. */
 public final class CapturedLog extends AbstractAppender implements AutoCloseable {
 
-  private static final String SWITCHED_OFF = "io.vertx.core.net.impl.ConnectionBase";
+  private static final String SWITCHED_OFF = VertxLoggers.CONNECTIONS;
 
   /** Netty reports here what ends after its event loop, even a loop of an earlier test. */
   private static final String AFTER_SHUTDOWN =

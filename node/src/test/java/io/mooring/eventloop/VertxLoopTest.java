@@ -2,9 +2,9 @@ package io.mooring.eventloop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,7 @@ class VertxLoopTest {
   void aTaskFromTheLoopItselfRunsAfterTheCurrentTask() throws Exception {
     Vertx vertx = Vertx.vertx();
     try {
-      VertxLoop loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+      VertxLoop loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
       List<String> order = new CopyOnWriteArrayList<>();
       CompletableFuture<Boolean> done = new CompletableFuture<>();
       loop.execute(
@@ -40,7 +40,7 @@ class VertxLoopTest {
   void listenersRunInOrderAlthoughAnotherThreadCompletesBetweenThem() throws Exception {
     Vertx vertx = Vertx.vertx();
     try {
-      VertxLoop loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+      VertxLoop loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
       BlockingQueue<String> order = new LinkedBlockingQueue<>();
       loop.execute(
           () -> {
@@ -64,7 +64,7 @@ class VertxLoopTest {
       CompletableFuture<String> ended = new CompletableFuture<>();
       VertxLoop loop =
           new VertxLoop(
-              ((VertxInternal) vertx).createEventLoopContext(),
+              VertxContext.newEventLoopContext(vertx),
               "background",
               (where, cause) -> ended.complete(where + ": " + cause.getMessage()));
       loop.timer(

@@ -6,8 +6,8 @@ import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -24,7 +24,7 @@ class InternalListenersTest {
   @Covers("B95")
   void connectionsWithoutTrafficAreClosed() throws Exception {
     Vertx vertx = Vertx.vertx();
-    VertxLoop loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+    VertxLoop loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
     int port =
         InternalListeners.start(
                 loop,

@@ -8,6 +8,7 @@ import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
 import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.core.Message;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
@@ -15,7 +16,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.internal.VertxInternal;
 import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -87,8 +87,8 @@ public final class PeerCluster implements AutoCloseable {
     Peer(long clusterId, long id, Tls tls, @Nullable URI advertised) {
       this.tls = tls;
       this.id = id;
-      loop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
-      peerLoop = new VertxLoop(((VertxInternal) vertx).createEventLoopContext());
+      loop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
+      peerLoop = new VertxLoop(VertxContext.newEventLoopContext(vertx));
       listen();
       PeerIdentity self =
           new PeerIdentity(

@@ -8,12 +8,12 @@ import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.vertx.VertxContext;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
-import io.vertx.core.internal.VertxInternal;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ class PeerNetworkTest {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
-    VertxLoop client = new VertxLoop(((VertxInternal) cluster.vertx).createEventLoopContext());
+    VertxLoop client = new VertxLoop(VertxContext.newEventLoopContext(cluster.vertx));
     LeaderAsk ask =
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
     CompletableFuture<Boolean> over = new CompletableFuture<>();

@@ -5,6 +5,7 @@ import io.mooring.base.IoReason;
 import io.mooring.base.StartException;
 import io.mooring.config.LogRotation;
 import io.mooring.config.NodeConfig.Logs;
+import io.mooring.net.vertx.VertxLoggers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,13 +66,17 @@ public final class Logging {
   private static final Map<String, Level> QUIET =
       Map.of(
           // The warnings of Netty are for developers, not for operators.
-          "io.netty", Level.ERROR,
+          "io.netty",
+          Level.ERROR,
           // Logs an error for each connection that is not HTTP, so any client could fill the log.
-          "io.vertx.core.net.impl.ConnectionBase", Level.OFF,
+          VertxLoggers.CONNECTIONS,
+          Level.OFF,
           // Warns without a cause of a connection that closes at once; its caller names the cause.
-          "io.vertx.core.http.impl.HttpClientConnection", Level.ERROR,
+          VertxLoggers.CLIENT_CONNECTIONS,
+          Level.ERROR,
           // Logs an error when a connection ends after its event loop, which any stop can cause.
-          "io.netty.util.concurrent.DefaultPromise.rejectedExecution", Level.OFF);
+          "io.netty.util.concurrent.DefaultPromise.rejectedExecution",
+          Level.OFF);
 
   private Logging() {}
 

@@ -2,6 +2,7 @@ package io.mooring.net.dial;
 
 import io.mooring.base.MemberUrl;
 import io.mooring.net.tls.SubjectNames;
+import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -9,7 +10,6 @@ import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnectOptions;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -118,7 +118,7 @@ public final class Connector {
                 .setServer(address)
                 .setHost(host.contains(":") ? "[" + host + "]" : host)
                 .setPort(address.isDomainSocket() ? SOCKET_PORT : address.port()));
-    Promise<HttpClientConnection> result = ((VertxInternal) vertx).promise();
+    Promise<HttpClientConnection> result = VertxContext.promiseOfCaller(vertx);
     long timer =
         vertx.setTimer(client.timeoutMs, id -> result.tryFail(new TimeoutException("no answer")));
     connecting

@@ -1,17 +1,17 @@
 package io.mooring.net.dial;
 
 import io.mooring.base.Check;
-import io.mooring.eventloop.NettyChannel;
+import io.mooring.net.vertx.NettyChannel;
+import io.mooring.net.vertx.VertxAdapters;
+import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientConnection;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
 import io.vertx.grpc.client.GrpcClientRequest;
-import io.vertx.grpc.client.impl.GrpcClientImpl;
 import io.vertx.grpc.common.ServiceMethod;
 import java.net.URI;
 import java.util.Map;
@@ -88,7 +88,7 @@ public final class GrpcConnections {
   }
 
   private Future<Connection> connect(URI url) {
-    Promise<Connection> opened = ((VertxInternal) vertx).promise();
+    Promise<Connection> opened = VertxContext.promiseOfCaller(vertx);
     Future<Connection> raced = connections.putIfAbsent(url, opened.future());
     if (raced != null) {
       return raced;
@@ -104,8 +104,7 @@ public final class GrpcConnections {
                   .addListener(closed -> forget.run());
               http.setWindowSize(CONNECTION_WINDOW_BYTES);
               http.goAwayHandler(goAway -> forget.run());
-              // No public factory takes both a connection and options.
-              GrpcClient grpc = new GrpcClientImpl(vertx, options, http, false) {};
+              GrpcClient grpc = VertxAdapters.grpcClient(vertx, options, http);
               return new Connection(http, grpc, forget, new AtomicInteger(), new AtomicBoolean());
             })
         .onFailure(cause -> forget.run())

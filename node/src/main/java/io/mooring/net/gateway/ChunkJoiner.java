@@ -3,7 +3,7 @@ package io.mooring.net.gateway;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.base.Check;
-import io.mooring.eventloop.NettyChannel;
+import io.mooring.net.vertx.NettyChannel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

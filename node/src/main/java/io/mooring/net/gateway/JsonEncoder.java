@@ -6,9 +6,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
 import io.mooring.base.WireBuffer;
 import io.mooring.net.gateway.MessageType.Field;
-import io.netty.buffer.Unpooled;
+import io.mooring.net.vertx.VertxAdapters;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -137,7 +136,7 @@ final class JsonEncoder {
 
   /** Returns the text written since the last call. */
   Buffer take() {
-    Buffer text = BufferInternal.buffer(Unpooled.wrappedBuffer(out, 0, used));
+    Buffer text = VertxAdapters.wrap(out, used);
     out = NOTHING;
     used = 0;
     return text;

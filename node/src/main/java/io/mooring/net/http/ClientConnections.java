@@ -4,10 +4,10 @@ import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.mooring.net.http2.ServerConnection;
+import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
-import io.vertx.core.net.impl.ShutdownEvent;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -52,9 +52,6 @@ public final class ClientConnections {
   private static final int STREAM_BYTES = 6 << 10;
 
   private static final String FIRST_REQUEST = "first-request";
-
-  /** The name that Vert.x gives to its own handler, the last one in the pipeline. */
-  static final String VERTX_HANDLER = "handler";
 
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
@@ -250,21 +247,22 @@ public final class ClientConnections {
 
   /** Adds the handlers that protect the member from an HTTP/1.1 connection. Called on its loop. */
   void guardHttp1(Channel channel) {
-    addTimer(channel, new IdleHttpTimeout(this), channel.pipeline().context(VERTX_HANDLER));
-    channel.pipeline().addBefore(VERTX_HANDLER, null, new Http1Shutdown());
+    endFirstRequestTimeout(channel);
+    NettyChannel.addBeforeVertx(channel, new IdleHttpTimeout(this), new Http1Shutdown());
   }
 
   /** Adds the keepalive to a connection that {@code http2} has taken over. Called on its loop. */
   void guardHttp2(Channel channel, ServerConnection http2) {
-    addTimer(channel, new Keepalive(http2, this), channel.pipeline().context(http2));
+    endFirstRequestTimeout(channel);
+    ChannelPipeline pipeline = channel.pipeline();
+    pipeline.addBefore(pipeline.context(http2).name(), null, new Keepalive(http2, this));
   }
 
-  private static void addTimer(Channel channel, ConnectionTimer timer, ChannelHandlerContext next) {
+  private static void endFirstRequestTimeout(Channel channel) {
     ChannelPipeline pipeline = channel.pipeline();
     if (pipeline.get(FIRST_REQUEST) != null) {
       pipeline.remove(FIRST_REQUEST);
     }
-    pipeline.addBefore(next.name(), null, timer);
   }
 
   Settings settings() {
@@ -302,7 +300,7 @@ public final class ClientConnections {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-      if (event instanceof ShutdownEvent) {
+      if (NettyChannel.isShutdown(event)) {
         ClientConnections.close(context.channel());
       } else {
         context.fireUserEventTriggered(event);

@@ -1,15 +1,15 @@
 package io.mooring.net.http;
 
-import static io.mooring.net.http.ClientConnections.VERTX_HANDLER;
-
 import io.mooring.base.Check;
-import io.mooring.eventloop.NettyChannel;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.http.ClientListener.Traffic;
 import io.mooring.net.http2.ServerConnection;
-import io.mooring.net.http2.StreamRelay;
 import io.mooring.net.tls.CertificateUser;
+import io.mooring.net.vertx.NettyChannel;
+import io.mooring.net.vertx.PrefaceSplitter;
+import io.mooring.net.vertx.StreamRelay;
+import io.mooring.net.vertx.VertxContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -20,7 +20,6 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,9 +110,8 @@ final class ClientVerticle extends VerticleBase {
       takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));
     } else {
       // Vert.x flushes each event of a watch. This handler flushes those of a turn together.
-      channel
-          .pipeline()
-          .addBefore(VERTX_HANDLER, null, new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true));
+      NettyChannel.addBeforeVertx(
+          channel, new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true));
       connections.guardHttp1(channel);
     }
   }
@@ -149,19 +147,17 @@ final class ClientVerticle extends VerticleBase {
                 relay.relay(stream, headers);
               }
             });
-    channel
-        .pipeline()
-        .addBefore(VERTX_HANDLER, null, new InContext())
-        .addBefore(VERTX_HANDLER, null, http2)
-        .addBefore(VERTX_HANDLER, null, relay);
+    NettyChannel.addBeforeVertx(channel, new InContext(), http2, relay);
     connections.guardHttp2(channel, http2);
   }
 
   /** Runs the following handlers in the verticle's context, where Vert.x notices a blocked loop. */
   private final class InContext extends ChannelInboundHandlerAdapter {
+    private final VertxContext verticle = new VertxContext(context);
+
     @Override
     public void channelRead(ChannelHandlerContext next, Object message) {
-      ((ContextInternal) context).dispatch(message, next::fireChannelRead);
+      verticle.dispatch(message, next::fireChannelRead);
     }
   }
 

@@ -1,30 +1,21 @@
 package io.mooring.net.http;
 
 import io.mooring.net.tls.HandshakeLimit;
-import io.netty.bootstrap.Bootstrap;
-import io.netty.bootstrap.ServerBootstrap;
+import io.mooring.net.vertx.AcceptingTransport;
+import io.mooring.net.vertx.PrefaceSplitter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.ServerChannel;
-import io.netty.channel.socket.DatagramChannel;
-import io.netty.channel.socket.InternetProtocolFamily;
 import io.netty.handler.ssl.SslClientHelloHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
-import io.vertx.core.datagram.DatagramSocketOptions;
-import io.vertx.core.net.TcpConfig;
-import io.vertx.core.spi.transport.Transport;
+import io.vertx.core.transport.Transport;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,8 +58,8 @@ public final class ConnectionAcceptor {
   }
 
   /** Returns a transport that checks each accepted connection before the given one serves it. */
-  public io.vertx.core.transport.Transport over(io.vertx.core.transport.Transport transport) {
-    return new DetectingTransport(transport);
+  public Transport over(Transport transport) {
+    return AcceptingTransport.over(transport, new AcceptHandler());
   }
 
   /** Serves TLS beside plain connections on an address. To be called before it is bound. */
@@ -148,115 +139,6 @@ public final class ConnectionAcceptor {
     private boolean hasNoTls(ChannelPipeline pipeline) {
       return pipeline.get(SslHandler.class) == null
           && pipeline.get(SslClientHelloHandler.class) == null;
-    }
-  }
-
-  /**
-   * The transport of Vert.x, with an {@link AcceptHandler} added to each server before it binds.
-   * Only a transport gives public access to the bytes of a connection before Vert.x reads them.
-   */
-  private final class DetectingTransport implements io.vertx.core.transport.Transport, Transport {
-
-    private final io.vertx.core.transport.Transport original;
-    private final Transport implementation;
-
-    DetectingTransport(io.vertx.core.transport.Transport original) {
-      this.original = original;
-      this.implementation = original.implementation();
-    }
-
-    @Override
-    public void configure(TcpConfig config, boolean domain, ServerBootstrap bootstrap) {
-      implementation.configure(config, domain, bootstrap);
-      bootstrap.handler(new AcceptHandler());
-    }
-
-    // All other methods delegate.
-
-    @Override
-    public String name() {
-      return original.name();
-    }
-
-    @Override
-    public boolean available() {
-      return original.available();
-    }
-
-    @Override
-    public @Nullable Throwable unavailabilityCause() {
-      return original.unavailabilityCause();
-    }
-
-    @Override
-    public Transport implementation() {
-      return this;
-    }
-
-    @Override
-    public boolean supportsDomainSockets() {
-      return implementation.supportsDomainSockets();
-    }
-
-    @Override
-    public boolean supportFileRegion() {
-      return implementation.supportFileRegion();
-    }
-
-    @Override
-    public boolean isAvailable() {
-      return implementation.isAvailable();
-    }
-
-    @Override
-    public SocketAddress convert(io.vertx.core.net.SocketAddress address) {
-      return implementation.convert(address);
-    }
-
-    @Override
-    public io.vertx.core.net.SocketAddress convert(SocketAddress address) {
-      return implementation.convert(address);
-    }
-
-    @Override
-    public IoHandlerFactory ioHandlerFactory() {
-      return implementation.ioHandlerFactory();
-    }
-
-    @Override
-    public EventLoopGroup eventLoopGroup(int type, int threads, ThreadFactory factory, int ratio) {
-      return implementation.eventLoopGroup(type, threads, factory, ratio);
-    }
-
-    @Override
-    @SuppressWarnings("deprecation") // required by the interface of Vert.x
-    public DatagramChannel datagramChannel(InternetProtocolFamily family) {
-      return implementation.datagramChannel(family);
-    }
-
-    @Override
-    public ChannelFactory<? extends DatagramChannel> datagramChannelFactory() {
-      return implementation.datagramChannelFactory();
-    }
-
-    @Override
-    public ChannelFactory<? extends Channel> channelFactory(boolean domain) {
-      return implementation.channelFactory(domain);
-    }
-
-    @Override
-    public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean domain) {
-      return implementation.serverChannelFactory(domain);
-    }
-
-    @Override
-    public void configure(DatagramChannel channel, DatagramSocketOptions options) {
-      implementation.configure(channel, options);
-    }
-
-    @Override
-    public void configure(TcpConfig config, boolean domain, Bootstrap bootstrap) {
-      implementation.configure(config, domain, bootstrap);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.mooring.net.http;
 
 import io.mooring.net.http2.ServerConnection;
+import io.mooring.net.vertx.NettyChannel;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
@@ -9,7 +10,6 @@ import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameEncoder;
-import io.vertx.core.net.impl.ShutdownEvent;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,7 +23,7 @@ final class Http1Shutdown extends ConnectionTimer {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof ShutdownEvent) {
+    if (NettyChannel.isShutdown(event)) {
       stopping = true;
       schedule(context, TimeUnit.SECONDS.toNanos(ServerConnection.SHUTDOWN_SECONDS));
       if (context.pipeline().get(WebSocketFrameEncoder.class) != null) {

@@ -1,5 +1,6 @@
 package io.mooring.net.http;
 
+import io.mooring.net.vertx.VertxAdapters;
 import io.mooring.service.DebugVariables;
 import io.mooring.service.MemberInfo;
 import io.mooring.service.Probes;
@@ -12,8 +13,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.internal.http.HttpServerRequestInternal;
-import io.vertx.core.internal.http.HttpServerRequestWrapper;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -78,7 +77,8 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
   @Override
   public void handle(HttpServerRequest request) {
     if (isWellFormed(request.path())) {
-      router.handle(new AnyHost((HttpServerRequestInternal) request));
+      // Load balancers often check /health without a Host header.
+      router.handle(VertxAdapters.withAnyHost(request));
     } else {
       request.response().setStatusCode(400).end(); // the router would log an error
     }
@@ -91,21 +91,6 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
           && QueryStringDecoder.decodeComponent(path) != null;
     } catch (IllegalArgumentException badEscape) {
       return false;
-    }
-  }
-
-  /**
-   * A request whose Host header does not matter. The router refuses a missing or malformed one, but
-   * load balancers often check {@code /health} without it.
-   */
-  private static final class AnyHost extends HttpServerRequestWrapper {
-    AnyHost(HttpServerRequestInternal request) {
-      super(request);
-    }
-
-    @Override
-    public boolean isValidAuthority() {
-      return true;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.mooring.net.http;
 
 import io.mooring.net.tls.Tls;
+import io.mooring.net.vertx.VertxContext;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -15,7 +16,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -39,7 +39,7 @@ public final class OptionalTls {
   /** Prepares TLS with the same keys, CAs and rules as on addresses that have nothing else. */
   public OptionalTls(Vertx vertx, SocketAddress address, Tls tls) {
     HttpServerOptions options = tls.secure(new HttpServerOptions());
-    this.handshakes = ((VertxInternal) vertx).internalWorkerPool().executor();
+    this.handshakes = VertxContext.handshakePool(vertx);
     this.address =
         address.isDomainSocket()
             ? address

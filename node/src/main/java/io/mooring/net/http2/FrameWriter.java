@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * | length, 3 | type | flags | stream, 4 | payload |
  * </pre>
  */
-final class FrameWriter {
+public final class FrameWriter {
   /** The largest payload that every receiver accepts. */
   static final int MAX_PAYLOAD_BYTES = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
@@ -38,7 +38,7 @@ final class FrameWriter {
    * @param onFirstFrame runs each time the writer ceases to be empty; arranges for a later {@link
    *     #take}
    */
-  FrameWriter(ByteBufAllocator allocator, Runnable onFirstFrame) {
+  public FrameWriter(ByteBufAllocator allocator, Runnable onFirstFrame) {
     this.allocator = allocator;
     this.onFirstFrame = onFirstFrame;
   }
@@ -49,7 +49,7 @@ final class FrameWriter {
   }
 
   /** Returns the collected frames, which the caller must release; null if there are none. */
-  @Nullable ByteBuf take() {
+  public @Nullable ByteBuf take() {
     ByteBuf frames = buffer;
     if (frames != null) {
       // The next turn is probably like the last ones, and growing a buffer copies it.
@@ -61,11 +61,11 @@ final class FrameWriter {
   }
 
   /** Begins a DATA frame. The caller appends exactly {@code length} bytes to the result. */
-  ByteBuf data(int streamId, int length, boolean last) {
+  public ByteBuf data(int streamId, int length, boolean last) {
     return frame(Http2FrameTypes.DATA, last ? Http2Flags.END_STREAM : 0, streamId, length);
   }
 
-  void headers(int streamId, HeaderBlock block, boolean last) {
+  public void headers(int streamId, HeaderBlock block, boolean last) {
     byte[] bytes = block.bytes;
     if (!wroteHeaders) {
       wroteHeaders = true;
@@ -85,11 +85,11 @@ final class FrameWriter {
     frame(type, flags | Http2Flags.END_HEADERS, streamId, length).writeBytes(bytes, at, length);
   }
 
-  void reset(int streamId, long errorCode) {
+  public void reset(int streamId, long errorCode) {
     frame(Http2FrameTypes.RST_STREAM, 0, streamId, Integer.BYTES).writeInt((int) errorCode);
   }
 
-  void windowUpdate(int streamId, int bytes) {
+  public void windowUpdate(int streamId, int bytes) {
     frame(Http2FrameTypes.WINDOW_UPDATE, 0, streamId, Integer.BYTES).writeInt(bytes);
   }
 
@@ -97,7 +97,7 @@ final class FrameWriter {
     frame(Http2FrameTypes.PING, ack ? Http2Flags.ACK : 0, 0, Long.BYTES).writeLong(data);
   }
 
-  void setting(char name, int value) {
+  public void setting(char name, int value) {
     frame(Http2FrameTypes.SETTINGS, 0, 0, Http2CodecUtil.SETTING_ENTRY_LENGTH)
         .writeShort(name)
         .writeInt(value);

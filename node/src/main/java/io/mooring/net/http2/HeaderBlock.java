@@ -37,10 +37,15 @@ public final class HeaderBlock {
     return new HeaderBlock(out);
   }
 
-  static HeaderBlock of(Iterable<Map.Entry<CharSequence, CharSequence>> fields) {
+  public static HeaderBlock of(Iterable<Map.Entry<CharSequence, CharSequence>> fields) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     fields.forEach(field -> field(out, field.getKey(), field.getValue()));
     return new HeaderBlock(out);
+  }
+
+  /** Returns the number of encoded bytes. */
+  public int size() {
+    return bytes.length;
   }
 
   private static void field(ByteArrayOutputStream out, CharSequence name, CharSequence value) {

@@ -543,7 +543,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   /** Sends the client away, and closes the connection when it has read all responses. */
-  void shutDown() {
+  public void shutDown() {
     if (state == State.OPEN) {
       state = State.ANNOUNCED;
       frames.goAway(Integer.MAX_VALUE, NO_ERROR.code(), "");
@@ -560,7 +560,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   /** Ends all streams and the connection with one of HTTP/2's error codes. */
-  void fail(long errorCode, String reason) {
+  public void fail(long errorCode, String reason) {
     if (state != State.CLOSED) {
       frames.goAway(lastAcceptedId, errorCode, reason);
       writeFrames();

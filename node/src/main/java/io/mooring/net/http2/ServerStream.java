@@ -132,7 +132,7 @@ public final class ServerStream {
     return connection;
   }
 
-  int id() {
+  public int id() {
     return id;
   }
 
@@ -161,11 +161,11 @@ public final class ServerStream {
   }
 
   /** Leaves it to the listener to return bytes to the windows of stream and connection. */
-  void handOver(int bytes) {
+  public void handOver(int bytes) {
     unconsumedBytes -= bytes;
   }
 
-  void giveWindow(int bytes) {
+  public void giveWindow(int bytes) {
     int update = requestEnded ? 0 : receiveWindow.give(bytes);
     if (update > 0) {
       connection.controlFrame().windowUpdate(id, update);
@@ -182,7 +182,7 @@ public final class ServerStream {
     requestEnded = true;
   }
 
-  boolean requestEnded() {
+  public boolean requestEnded() {
     return requestEnded;
   }
 

@@ -4,7 +4,7 @@
  * writes all frames of a turn into one buffer.
  *
  * <pre>
- * socket - TLS - {@link ServerConnection} - {@link StreamRelay} - Vert.x: pages, JSON gateway
+ * socket - TLS - {@link ServerConnection} - {@code StreamRelay} - Vert.x: pages, JSON gateway
  *                        |
  *                  {@link ServerStream}: gRPC
  * </pre>

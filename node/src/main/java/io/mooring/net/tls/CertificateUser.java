@@ -1,6 +1,6 @@
 package io.mooring.net.tls;
 
-import io.mooring.eventloop.NettyChannel;
+import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import io.vertx.core.http.HttpConnection;

@@ -1,4 +1,4 @@
-package io.mooring.net.http;
+package io.mooring.net.vertx;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -14,13 +14,13 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
  *
  * <ul>
  *   <li>HTTP/2 begins with a fixed text and the client's settings. Vert.x answers these and reports
- *       the connection, and {@link ClientVerticle} takes it over. The first request often comes in
+ *       the connection, and {@code ClientVerticle} takes it over. The first request often comes in
  *       the same packet, and must not reach Vert.x before that.
  *   <li>Anything else is HTTP/1.1, and stays so: an offer to upgrade to HTTP/2 is ignored, as in
  *       etcd. RFC 9113 has withdrawn that way.
  * </ul>
  */
-final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
+public final class PrefaceSplitter extends ChannelInboundHandlerAdapter {
 
   private static final String TEXT = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 

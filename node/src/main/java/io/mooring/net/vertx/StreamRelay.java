@@ -1,10 +1,14 @@
-package io.mooring.net.http2;
+package io.mooring.net.vertx;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_WINDOW_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.MAX_HEADER_LIST_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE;
 
+import io.mooring.net.http2.FrameWriter;
+import io.mooring.net.http2.HeaderBlock;
+import io.mooring.net.http2.ServerConnection;
+import io.mooring.net.http2.ServerStream;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -80,7 +84,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
       return;
     }
     HeaderBlock block = HeaderBlock.of(headers);
-    headerBytes += block.bytes.length;
+    headerBytes += block.size();
     int id = stream.id();
     boolean hasBody = !stream.requestEnded();
     streams.put(id, stream);

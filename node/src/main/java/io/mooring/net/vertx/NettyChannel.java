@@ -1,18 +1,26 @@
-package io.mooring.eventloop;
+package io.mooring.net.vertx;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.impl.UnpooledHttpClientConnection;
 import io.vertx.core.net.impl.ConnectionBase;
+import io.vertx.core.net.impl.ShutdownEvent;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the Netty channel below a connection of Vert.x, which has no public method for it. */
+/**
+ * The Netty channel below a connection of Vert.x, and what Vert.x puts into its pipeline. To be
+ * used on the event loop of the connection.
+ */
 public final class NettyChannel {
+
+  /** The name that Vert.x gives to its own handler, the last one in the pipeline. */
+  private static final String VERTX_HANDLER = "handler";
 
   private NettyChannel() {}
 
-  /** Returns the channel of a connection, or null. Event loop of the connection. */
+  /** Returns the channel of a connection, or null. */
   public static @Nullable Channel of(HttpConnection connection) {
     Object actual =
         connection instanceof UnpooledHttpClientConnection client ? client.unwrap() : connection;
@@ -23,5 +31,17 @@ public final class NettyChannel {
   public static @Nullable Http2ConnectionHandler http2(HttpConnection connection) {
     Channel channel = of(connection);
     return channel == null ? null : channel.pipeline().get(Http2ConnectionHandler.class);
+  }
+
+  /** Adds handlers, in their order, directly before that of Vert.x. */
+  public static void addBeforeVertx(Channel channel, ChannelHandler... handlers) {
+    for (ChannelHandler handler : handlers) {
+      channel.pipeline().addBefore(VERTX_HANDLER, null, handler);
+    }
+  }
+
+  /** Whether a user event of the pipeline says that the server begins to shut down. */
+  public static boolean isShutdown(Object event) {
+    return event instanceof ShutdownEvent;
   }
 }

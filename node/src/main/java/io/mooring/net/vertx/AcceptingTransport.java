@@ -1,0 +1,139 @@
+package io.mooring.net.vertx;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.socket.DatagramChannel;
+import io.netty.channel.socket.InternetProtocolFamily;
+import io.vertx.core.datagram.DatagramSocketOptions;
+import io.vertx.core.net.TcpConfig;
+import io.vertx.core.spi.transport.Transport;
+import java.net.SocketAddress;
+import java.util.concurrent.ThreadFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transport of Vert.x that adds a handler to the listening channel of each server before it
+ * binds. Only a transport gets at a connection before Vert.x reads from it.
+ */
+public final class AcceptingTransport implements io.vertx.core.transport.Transport, Transport {
+
+  private final io.vertx.core.transport.Transport original;
+  private final Transport implementation;
+  private final ChannelHandler acceptor;
+
+  private AcceptingTransport(io.vertx.core.transport.Transport original, ChannelHandler acceptor) {
+    this.original = original;
+    this.implementation = original.implementation();
+    this.acceptor = acceptor;
+  }
+
+  /**
+   * Wraps a transport.
+   *
+   * @param acceptor a sharable handler, whose messages are the accepted channels
+   */
+  public static io.vertx.core.transport.Transport over(
+      io.vertx.core.transport.Transport original, ChannelHandler acceptor) {
+    return new AcceptingTransport(original, acceptor);
+  }
+
+  @Override
+  public void configure(TcpConfig config, boolean domain, ServerBootstrap bootstrap) {
+    implementation.configure(config, domain, bootstrap);
+    bootstrap.handler(acceptor);
+  }
+
+  // All other methods delegate.
+
+  @Override
+  public String name() {
+    return original.name();
+  }
+
+  @Override
+  public boolean available() {
+    return original.available();
+  }
+
+  @Override
+  public @Nullable Throwable unavailabilityCause() {
+    return original.unavailabilityCause();
+  }
+
+  @Override
+  public Transport implementation() {
+    return this;
+  }
+
+  @Override
+  public boolean supportsDomainSockets() {
+    return implementation.supportsDomainSockets();
+  }
+
+  @Override
+  public boolean supportFileRegion() {
+    return implementation.supportFileRegion();
+  }
+
+  @Override
+  public boolean isAvailable() {
+    return implementation.isAvailable();
+  }
+
+  @Override
+  public SocketAddress convert(io.vertx.core.net.SocketAddress address) {
+    return implementation.convert(address);
+  }
+
+  @Override
+  public io.vertx.core.net.SocketAddress convert(SocketAddress address) {
+    return implementation.convert(address);
+  }
+
+  @Override
+  public IoHandlerFactory ioHandlerFactory() {
+    return implementation.ioHandlerFactory();
+  }
+
+  @Override
+  public EventLoopGroup eventLoopGroup(int type, int threads, ThreadFactory factory, int ratio) {
+    return implementation.eventLoopGroup(type, threads, factory, ratio);
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // required by the interface of Vert.x
+  public DatagramChannel datagramChannel(InternetProtocolFamily family) {
+    return implementation.datagramChannel(family);
+  }
+
+  @Override
+  public ChannelFactory<? extends DatagramChannel> datagramChannelFactory() {
+    return implementation.datagramChannelFactory();
+  }
+
+  @Override
+  public ChannelFactory<? extends Channel> channelFactory(boolean domain) {
+    return implementation.channelFactory(domain);
+  }
+
+  @Override
+  public ChannelFactory<? extends ServerChannel> serverChannelFactory(boolean domain) {
+    return implementation.serverChannelFactory(domain);
+  }
+
+  @Override
+  public void configure(DatagramChannel channel, DatagramSocketOptions options) {
+    implementation.configure(channel, options);
+  }
+
+  @Override
+  public void configure(TcpConfig config, boolean domain, Bootstrap bootstrap) {
+    implementation.configure(config, domain, bootstrap);
+  }
+}

@@ -1,0 +1,80 @@
+package io.mooring.net.vertx;
+
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.vertx.core.Context;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
+import java.util.concurrent.Executor;
+
+/** What an event-loop context can do beyond its public interface. Any thread. */
+public final class VertxContext {
+
+  private final ContextInternal context;
+
+  /** Wraps an event-loop context. */
+  public VertxContext(Context context) {
+    this.context = (ContextInternal) context;
+  }
+
+  /** Creates a context on the next event loop, without deploying a verticle. */
+  public static Context newEventLoopContext(Vertx vertx) {
+    return ((VertxInternal) vertx).createEventLoopContext();
+  }
+
+  /** Returns the event loops of all contexts. */
+  public static EventLoopGroup eventLoops(Vertx vertx) {
+    return ((VertxInternal) vertx).nettyEventLoopGroup();
+  }
+
+  /** Returns a promise whose future completes on the context of the caller. */
+  public static <T> Promise<T> promiseOfCaller(Vertx vertx) {
+    return ((VertxInternal) vertx).promise();
+  }
+
+  /** Returns the pool on which Vert.x computes TLS handshakes. */
+  public static Executor handshakePool(Vertx vertx) {
+    return ((VertxInternal) vertx).internalWorkerPool().executor();
+  }
+
+  /** Returns the wrapped context. */
+  public Context context() {
+    return context;
+  }
+
+  /** Returns the event loop of Netty that runs this context. */
+  public EventLoop eventLoop() {
+    return context.nettyEventLoop();
+  }
+
+  /** Whether the caller runs on the thread of this context. */
+  public boolean inThread() {
+    return context.inThread();
+  }
+
+  /** Returns a promise whose future completes on this context. */
+  public <T> Promise<T> promise() {
+    return context.promise();
+  }
+
+  /** Runs a task on the thread of this context; at once, if that is the caller's. */
+  public void execute(Runnable task) {
+    context.execute(task);
+  }
+
+  /** Like {@link Vertx#setTimer}, but the handler runs on this context, not on the caller's. */
+  public long setTimer(long delayMs, Handler<Long> handler) {
+    return context.setTimer(delayMs, handler);
+  }
+
+  /**
+   * Runs a handler as a task of this context, so that Vert.x notices if it blocks. Only on the
+   * thread of this context.
+   */
+  public <T> void dispatch(T event, Handler<T> handler) {
+    context.dispatch(event, handler);
+  }
+}
