@@ -1,9 +1,14 @@
 package io.mooring.api.storage;
 
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The settings with which an engine is opened.
+ *
+ * <p>Later releases may add components, and keep every constructor. Create one with {@link #of} and
+ * the {@code with} methods, and read it by its accessors, not by a record pattern.
  *
  * @param directory an existing directory that only this engine writes to
  * @param listener receives reports of durability, reclaimed revisions and faults
@@ -13,6 +18,11 @@ import java.nio.file.Path;
  *     waits
  * @param maxBacklogEntries limit of applied log entries that are not durable yet; a commit beyond
  *     it waits
+ * @param heapBytes the heap that the whole member may use: that of the JVM, or the budget of an
+ *     embedded member. An engine takes its shares from this, not from {@link Runtime#maxMemory}
+ * @param syncs false if the user has given up durability at a power failure; the engine may then
+ *     skip its sync calls
+ * @param options the values of the engine's own settings by name; read them with {@link #option}
  */
 public record EngineConfig(
     Path directory,
@@ -20,7 +30,10 @@ public record EngineConfig(
     PinRegistry pins,
     long cacheBytes,
     long maxBacklogBytes,
-    long maxBacklogEntries) {
+    long maxBacklogEntries,
+    long heapBytes,
+    boolean syncs,
+    Map<String, String> options) {
 
   /**
    * 64 MiB. Together with {@link #DEFAULT_MAX_BACKLOG_ENTRIES} it limits how much log a start
@@ -43,6 +56,31 @@ public record EngineConfig(
   private static final int CACHE_STORE_PART = 16;
   private static final int CACHE_HEAP_PART = 4;
 
+  /** Copies the options. */
+  public EngineConfig {
+    options = Map.copyOf(options);
+  }
+
+  /** A configuration with the whole heap of this JVM, with syncs and without options. */
+  public EngineConfig(
+      Path directory,
+      EngineListener listener,
+      PinRegistry pins,
+      long cacheBytes,
+      long maxBacklogBytes,
+      long maxBacklogEntries) {
+    this(
+        directory,
+        listener,
+        pins,
+        cacheBytes,
+        maxBacklogBytes,
+        maxBacklogEntries,
+        Runtime.getRuntime().maxMemory(),
+        true,
+        Map.of());
+  }
+
   /** A configuration for a small store. */
   public static EngineConfig of(Path directory, EngineListener listener, PinRegistry pins) {
     return of(directory, listener, pins, 0);
@@ -55,14 +93,60 @@ public record EngineConfig(
    */
   public static EngineConfig of(
       Path directory, EngineListener listener, PinRegistry pins, long storeBytes) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
+    return of(directory, listener, pins, storeBytes, Runtime.getRuntime().maxMemory());
+  }
+
+  /**
+   * A configuration whose limits follow a budget of heap and the size of the store.
+   *
+   * @param storeBytes approximate size of the data that the engine has, or is about to load
+   * @param heapBytes the heap that the whole member may use
+   */
+  public static EngineConfig of(
+      Path directory, EngineListener listener, PinRegistry pins, long storeBytes, long heapBytes) {
     return new EngineConfig(
         directory,
         listener,
         pins,
         cacheBytesFor(storeBytes, heapBytes),
         Math.min(DEFAULT_MAX_BACKLOG_BYTES, heapBytes / BACKLOG_HEAP_PART),
-        DEFAULT_MAX_BACKLOG_ENTRIES);
+        DEFAULT_MAX_BACKLOG_ENTRIES,
+        heapBytes,
+        true,
+        Map.of());
+  }
+
+  /** Returns this configuration with another value of {@link #syncs}. */
+  public EngineConfig withSyncs(boolean syncs) {
+    return with(syncs, options);
+  }
+
+  /** Returns this configuration with other {@link #options}. */
+  public EngineConfig withOptions(Map<String, String> options) {
+    return with(syncs, options);
+  }
+
+  private EngineConfig with(boolean syncs, Map<String, String> options) {
+    return new EngineConfig(
+        directory,
+        listener,
+        pins,
+        cacheBytes,
+        maxBacklogBytes,
+        maxBacklogEntries,
+        heapBytes,
+        syncs,
+        options);
+  }
+
+  /**
+   * Returns the value of an option; empty if the user has not set it.
+   *
+   * @throws IllegalArgumentException if the value is not valid, which a member has ruled out for
+   *     all {@link EngineProvider#supportedOptions}
+   */
+  public <T> Optional<T> option(EngineOption<T> option) {
+    return Optional.ofNullable(options.get(option.name())).map(option::parse);
   }
 
   /**

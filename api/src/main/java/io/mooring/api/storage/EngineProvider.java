@@ -1,16 +1,26 @@
 package io.mooring.api.storage;
 
+import java.util.List;
+
 /**
  * Opens engines of one kind. {@link java.util.ServiceLoader} finds the provider; users select it by
  * its name.
  */
 public interface EngineProvider {
 
-  /** The lower-case name of the engine: {@code memory}, {@code lmdb} or {@code rocksdb}. */
+  /**
+   * The name of the engine, such as {@code lmdb}: lower-case letters, digits, hyphens and
+   * underscores. Data directories record it, so it must never change.
+   */
   String name();
 
   /** The format version that the engine writes. It opens this version and older ones. */
   int formatVersion();
+
+  /** The settings that users may give this engine. A member refuses all others. Any thread. */
+  default List<EngineOption<?>> supportedOptions() {
+    return List.of();
+  }
 
   /**
    * Does slow preparations for {@link #open}, such as binding native code, while the caller does
@@ -22,7 +32,7 @@ public interface EngineProvider {
   /**
    * The quota when the user sets none, in the unit of {@link EngineStats#heapBytes}.
    *
-   * @param maxHeapBytes the largest heap of this JVM
+   * @param maxHeapBytes the heap that the member may use, see {@link EngineConfig#heapBytes}
    * @return the quota, or 0 when the heap does not limit the store
    */
   default long defaultQuotaBytes(long maxHeapBytes) {

@@ -1,10 +1,12 @@
 package io.mooring.storage.lmdb;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineOption;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import java.util.List;
 
 /** Opens the LMDB engine. */
 public final class LmdbEngineProvider implements EngineProvider {
@@ -17,6 +19,18 @@ public final class LmdbEngineProvider implements EngineProvider {
    */
   private static final int HEAP_SHARE = 8;
 
+  private static final EngineOption<Long> MAP_BYTES =
+      EngineOption.bytes(
+          "map-bytes",
+          "address space for the store, and so its largest size (default: 1TiB)",
+          LmdbStore.SMALLEST_MAP_BYTES,
+          64L << 40);
+
+  private static final EngineOption<Boolean> READ_AHEAD =
+      EngineOption.bool(
+          "read-ahead",
+          "let the system read ahead; false suits a store beyond the memory (default: true)");
+
   @Override
   public String name() {
     return "lmdb";
@@ -25,6 +39,11 @@ public final class LmdbEngineProvider implements EngineProvider {
   @Override
   public int formatVersion() {
     return FORMAT_VERSION;
+  }
+
+  @Override
+  public List<EngineOption<?>> supportedOptions() {
+    return List.of(OrderedProfile.CACHE_BYTES, MAP_BYTES, READ_AHEAD);
   }
 
   /** Binding LMDB's functions generates code, which takes a quarter of the whole start. */
@@ -36,11 +55,19 @@ public final class LmdbEngineProvider implements EngineProvider {
   @Override
   public MvccEngine open(EngineConfig config) {
     NativeLibrary.load();
-    long heapShare = Runtime.getRuntime().maxMemory() / HEAP_SHARE;
+    long heapShare = config.heapBytes() / HEAP_SHARE;
     OrderedProfile profile =
         OrderedProfile.lazy(
-            Math.min(config.cacheBytes(), heapShare),
+            config
+                .option(OrderedProfile.CACHE_BYTES)
+                .orElse(Math.min(config.cacheBytes(), heapShare)),
             Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, heapShare));
-    return OrderedEngine.open(name(), config, profile, LmdbStore.open(config.directory()));
+    LmdbStore store =
+        LmdbStore.open(
+            config.directory(),
+            config.option(MAP_BYTES).orElse(LmdbStore.LARGEST_MAP_BYTES),
+            config.option(READ_AHEAD).orElse(true),
+            PortableProxy.best());
+    return OrderedEngine.open(name(), config, profile, store);
   }
 }

@@ -33,9 +33,9 @@ final class LmdbStore implements OrderedStore {
   private static final int PRIVATE_FILES = 0600;
 
   /** Address space, not memory or disk space. It is halved until the system grants it. */
-  private static final long LARGEST_MAP_BYTES = 1L << 40;
+  static final long LARGEST_MAP_BYTES = 1L << 40;
 
-  private static final long SMALLEST_MAP_BYTES = 1L << 30;
+  static final long SMALLEST_MAP_BYTES = 1L << 30;
 
   /** Largest number of open views, including those of the apply thread and the writer thread. */
   private static final int MAX_READERS = 1024;
@@ -73,10 +73,15 @@ final class LmdbStore implements OrderedStore {
 
   /** Opens or creates the environment in an existing directory. */
   static LmdbStore open(Path directory) {
-    return open(directory, LARGEST_MAP_BYTES, PortableProxy.best());
+    return open(directory, LARGEST_MAP_BYTES, true, PortableProxy.best());
   }
 
-  static LmdbStore open(Path directory, long largestMapBytes, BufferProxy<ByteBuffer> proxy) {
+  static LmdbStore open(
+      Path directory, long largestMapBytes, boolean readAhead, BufferProxy<ByteBuffer> proxy) {
+    EnvFlags[] flags =
+        readAhead
+            ? new EnvFlags[] {EnvFlags.MDB_NOTLS}
+            : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
     long mapBytes = largestMapBytes;
     while (true) {
       try {
@@ -85,7 +90,7 @@ final class LmdbStore implements OrderedStore {
                 .setMapSize(mapBytes)
                 .setMaxDbs(Databases.COUNT)
                 .setMaxReaders(MAX_READERS)
-                .open(directory.toFile(), PRIVATE_FILES, EnvFlags.MDB_NOTLS);
+                .open(directory.toFile(), PRIVATE_FILES, flags);
         try {
           return new LmdbStore(directory, env);
         } catch (RuntimeException e) {

@@ -60,6 +60,7 @@ final class NativeLibrary {
       Meta.version();
     } finally {
       if (directory != null) {
+        System.clearProperty(DIRECTORY);
         delete(directory);
       }
     }

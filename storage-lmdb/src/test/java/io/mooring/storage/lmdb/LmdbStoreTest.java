@@ -33,7 +33,7 @@ class LmdbStoreTest {
 
   private LmdbStore open(boolean portable) {
     BufferProxy<ByteBuffer> proxy = portable ? new PortableProxy() : PortableProxy.best();
-    return LmdbStore.open(directory, MAP_BYTES, proxy);
+    return LmdbStore.open(directory, MAP_BYTES, true, proxy);
   }
 
   private static ByteBuffer direct(byte[] bytes) {
@@ -159,7 +159,7 @@ class LmdbStoreTest {
   @Test
   @Covers("S13")
   void aFullMapIsAnErrorAndTheStoreStaysUsable() {
-    try (LmdbStore store = LmdbStore.open(directory, 1 << 20, PortableProxy.best())) {
+    try (LmdbStore store = LmdbStore.open(directory, 1 << 20, true, PortableProxy.best())) {
       assertThatThrownBy(() -> fill(store))
           .isInstanceOfSatisfying(
               EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.FULL));

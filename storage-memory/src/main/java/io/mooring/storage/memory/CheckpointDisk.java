@@ -20,6 +20,17 @@ class CheckpointDisk {
   private static final Set<StandardOpenOption> FRESH =
       Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.READ);
 
+  /** Returns a disk that skips all syncs, for a user who has given up durability. */
+  static CheckpointDisk withoutSyncs() {
+    return new CheckpointDisk() {
+      @Override
+      void force(FileChannel channel) {}
+
+      @Override
+      void forceDirectory(Path directory) {}
+    };
+  }
+
   /** Creates a file that only its owner can read. */
   FileChannel create(Path file) throws IOException {
     boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");

@@ -35,8 +35,11 @@ final class MemoryEngine implements MvccEngine {
    */
   private static final long CLOSE_WRITES_BYTES = 64L << 20;
 
-  /** Above this heap use, each batch first reclaims a part of what compaction has freed. */
-  private static final long PRESSURE_BYTES = Runtime.getRuntime().maxMemory() / 5;
+  /**
+   * Above one part in so many of the heap, each batch first reclaims a part of what compaction has
+   * freed.
+   */
+  private static final int PRESSURE_HEAP_PART = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(MemoryEngine.class);
 
@@ -136,7 +139,7 @@ final class MemoryEngine implements MvccEngine {
     if (batchOpen) {
       throw new IllegalStateException("a batch is open already");
     }
-    if (heapUsed(root) > PRESSURE_BYTES) {
+    if (heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_PART) {
       // A log replay applies batches faster than maintain() is called in between.
       maintain();
     }

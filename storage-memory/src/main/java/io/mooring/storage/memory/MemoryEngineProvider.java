@@ -35,6 +35,7 @@ public final class MemoryEngineProvider implements EngineProvider {
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    return MemoryEngine.open(config, new CheckpointDisk());
+    return MemoryEngine.open(
+        config, config.syncs() ? new CheckpointDisk() : CheckpointDisk.withoutSyncs());
   }
 }

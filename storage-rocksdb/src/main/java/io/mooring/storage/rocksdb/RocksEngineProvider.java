@@ -1,10 +1,12 @@
 package io.mooring.storage.rocksdb;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineOption;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import java.util.List;
 
 /** Opens the engine {@code rocksdb}. */
 public final class RocksEngineProvider implements EngineProvider {
@@ -32,11 +34,22 @@ public final class RocksEngineProvider implements EngineProvider {
   }
 
   @Override
+  public List<EngineOption<?>> supportedOptions() {
+    return List.of(
+        OrderedProfile.CACHE_BYTES,
+        RocksTuning.BLOCK_CACHE_BYTES,
+        RocksTuning.COMPRESSION,
+        RocksTuning.BACKGROUND_JOBS);
+  }
+
+  @Override
   public MvccEngine open(EngineConfig config) {
     long heapBytes = config.cacheBytes() / HEAP_SHARE;
-    long nativeBytes = config.cacheBytes() - heapBytes;
+    OrderedProfile profile =
+        OrderedProfile.eager(config.option(OrderedProfile.CACHE_BYTES).orElse(heapBytes));
+    RocksTuning tuning = RocksTuning.of(config.cacheBytes() - heapBytes).with(config);
     long flushBytes = config.maxBacklogBytes() / FLUSH_SHARE;
-    RocksStore store = RocksStore.open(config.directory(), nativeBytes, flushBytes);
-    return OrderedEngine.open(NAME, config, OrderedProfile.eager(heapBytes), store);
+    RocksStore store = RocksStore.open(config.directory(), tuning, flushBytes);
+    return OrderedEngine.open(NAME, config, profile, store);
   }
 }

@@ -58,7 +58,6 @@ final class RocksSettings implements AutoCloseable {
   private static final int LEVEL0_STOP_FILES = 48;
   private static final long LEVEL_BASE_BYTES = 256 * MIB;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
-  private static final int BACKGROUND_JOBS = 2;
 
   /** Enough for 512 GiB. A read of a file that is not open costs several reads of the disk. */
   private static final int MAX_OPEN_FILES = 16_384;
@@ -78,21 +77,27 @@ final class RocksSettings implements AutoCloseable {
   private final FlushOptions flushOptions;
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
-  RocksSettings(long cacheBytes) {
+  RocksSettings(RocksTuning tuning) {
+    long cacheBytes = tuning.cacheBytes();
     cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS, false, CACHE_INDEX_SHARE));
     dbOptions = own(new DBOptions());
     safety(dbOptions);
-    pace(dbOptions, own(new WriteBufferManager(cacheBytes / 2, cache, false)));
+    pace(
+        dbOptions,
+        tuning.backgroundJobs(),
+        own(new WriteBufferManager(cacheBytes / 2, cache, false)));
     // The write-ahead log is on but not synced. The member's log has every commit, but after a
     // killed process RocksDB reads its own log much faster than a freshly started JVM applies ours.
     writeOptions = own(new WriteOptions());
     // Wait for the files, but do not wait for space in level 0: the engine's backlog limits the
     // writer.
     flushOptions = own(new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true));
-    families.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, family(Space.META)));
+    families.add(
+        new ColumnFamilyDescriptor(
+            RocksDB.DEFAULT_COLUMN_FAMILY, family(Space.META, tuning.compression())));
     for (Space space : Space.values()) {
       byte[] name = space.storedName().getBytes(StandardCharsets.US_ASCII);
-      families.add(new ColumnFamilyDescriptor(name, family(space)));
+      families.add(new ColumnFamilyDescriptor(name, family(space, tuning.compression())));
     }
   }
 
@@ -119,9 +124,9 @@ final class RocksSettings implements AutoCloseable {
         .setAvoidFlushDuringShutdown(true);
   }
 
-  private static void pace(DBOptions options, WriteBufferManager buffers) {
+  private static void pace(DBOptions options, int backgroundJobs, WriteBufferManager buffers) {
     options
-        .setMaxBackgroundJobs(BACKGROUND_JOBS)
+        .setMaxBackgroundJobs(backgroundJobs)
         .setWriteBufferManager(buffers)
         .setAllowConcurrentMemtableWrite(false) // one writer
         .setMaxOpenFiles(openFiles(processFileLimit()))
@@ -153,7 +158,7 @@ final class RocksSettings implements AutoCloseable {
         : -1;
   }
 
-  private ColumnFamilyOptions family(Space space) {
+  private ColumnFamilyOptions family(Space space, CompressionType compression) {
     boolean point =
         switch (space) {
           case LATEST, DEAD, TABLE, META -> true;
@@ -173,7 +178,7 @@ final class RocksSettings implements AutoCloseable {
     ColumnFamilyOptions options = own(new ColumnFamilyOptions());
     options
         .setTableFormatConfig(table)
-        .setCompressionType(CompressionType.LZ4_COMPRESSION)
+        .setCompressionType(compression)
         .setWriteBufferSize(WRITE_BUFFER_BYTES)
         .setMaxWriteBufferNumber(MAX_WRITE_BUFFERS)
         .setLevel0FileNumCompactionTrigger(LEVEL0_COMPACTION_FILES)

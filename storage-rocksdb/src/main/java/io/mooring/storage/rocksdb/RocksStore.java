@@ -74,18 +74,17 @@ final class RocksStore implements OrderedStore {
   /**
    * Opens or creates the database of a directory.
    *
-   * @param cacheBytes limit of native memory
    * @param flushBytes number of written bytes after which a flush starts
    */
-  static RocksStore open(Path directory, long cacheBytes, long flushBytes) {
-    return open(directory, cacheBytes, flushBytes, CLOSE_WAIT_MS);
+  static RocksStore open(Path directory, RocksTuning tuning, long flushBytes) {
+    return open(directory, tuning, flushBytes, CLOSE_WAIT_MS);
   }
 
-  /** {@link #open(Path, long, long)} with the time that closing waits for open views. */
-  static RocksStore open(Path directory, long cacheBytes, long flushBytes, long closeWaitMs) {
+  /** {@link #open(Path, RocksTuning, long)} with the time that closing waits for open views. */
+  static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
     NativeLibrary.load(directory);
     RocksErrors errors = new RocksErrors(directory);
-    RocksSettings settings = new RocksSettings(cacheBytes);
+    RocksSettings settings = new RocksSettings(tuning);
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       RocksDB db =

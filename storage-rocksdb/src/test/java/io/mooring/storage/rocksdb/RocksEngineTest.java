@@ -40,7 +40,8 @@ class RocksEngineTest extends MvccEngineTck {
 
       @Override
       public MvccEngine open(EngineConfig config) {
-        RocksStore store = RocksStore.open(config.directory(), NATIVE_BYTES, FLUSH_BYTES);
+        RocksStore store =
+            RocksStore.open(config.directory(), RocksTuning.of(NATIVE_BYTES), FLUSH_BYTES);
         MvccEngine engine =
             OrderedEngine.open(name(), config, OrderedProfile.eager(HEAP_BYTES), store);
         stores.put(engine, store);

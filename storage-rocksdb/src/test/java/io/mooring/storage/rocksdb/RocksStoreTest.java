@@ -51,7 +51,7 @@ class RocksStoreTest {
 
   @BeforeEach
   void open() {
-    store = RocksStore.open(directory, CACHE_BYTES, FLUSH_BYTES, CLOSE_WAIT_MS);
+    store = RocksStore.open(directory, RocksTuning.of(CACHE_BYTES), FLUSH_BYTES, CLOSE_WAIT_MS);
     store.listen(
         new OrderedStore.Listener() {
           @Override
@@ -373,7 +373,7 @@ class RocksStoreTest {
     put(Space.LATEST, "a", "1");
     store.close();
     Files.delete(largestTable());
-    assertThatThrownBy(() -> RocksStore.open(directory, CACHE_BYTES, FLUSH_BYTES))
+    assertThatThrownBy(() -> RocksStore.open(directory, RocksTuning.of(CACHE_BYTES), FLUSH_BYTES))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
   }

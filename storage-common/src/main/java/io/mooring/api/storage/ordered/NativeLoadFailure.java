@@ -21,7 +21,7 @@ public final class NativeLoadFailure {
     String message =
         ("storage engine %s cannot load its native library on %s/%s (%s). It needs Linux with glibc"
                 + " on x86-64 or AArch64, and a writable directory that is not mounted noexec: name"
-                + " one with MOORING_JAVA_OPTS=-Djava.io.tmpdir=DIR."
+                + " one with the JVM option -Djava.io.tmpdir=DIR (in MOORING_JAVA_OPTS for the launcher)."
                 + " The engine memory needs neither")
             .formatted(
                 engine,

@@ -116,7 +116,7 @@ public final class OrderedEngine implements MvccEngine {
     maxExcessBytes =
         config.maxBacklogBytes() < EngineConfig.DEFAULT_MAX_BACKLOG_BYTES
             ? config.maxBacklogBytes()
-            : Runtime.getRuntime().maxMemory() / EXCESS_HEAP_PART;
+            : config.heapBytes() / EXCESS_HEAP_PART;
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();

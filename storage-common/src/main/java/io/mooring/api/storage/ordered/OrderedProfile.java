@@ -1,5 +1,7 @@
 package io.mooring.api.storage.ordered;
 
+import io.mooring.api.storage.EngineOption;
+
 /**
  * Tuning of the engine for one kind of byte store.
  *
@@ -33,6 +35,14 @@ public record OrderedProfile(
    * (1 - e^(-K/P)) pages.
    */
   public static final long LAZY_OVERLAY_BYTES = 64L << 20;
+
+  /** The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}. */
+  public static final EngineOption<Long> CACHE_BYTES =
+      EngineOption.bytes(
+          "cache-bytes",
+          "cache of recently used keys on the heap, at most half of it (default: by heap and store)",
+          1L << 20,
+          Runtime.getRuntime().maxMemory() / 2 >> 20 << 20);
 
   private static final int LAZY_OVERLAY_ROWS = 100_000;
 

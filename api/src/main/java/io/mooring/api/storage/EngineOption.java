@@ -1,0 +1,150 @@
+package io.mooring.api.storage;
+
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A setting of one engine, which users give as {@code --engine-option name=value}.
+ *
+ * <p>A provider declares its options in {@link EngineProvider#supportedOptions} and reads them with
+ * {@link EngineConfig#option}. A member checks all names and values before it touches its data
+ * directory, so an engine is opened with valid ones only. Immutable.
+ *
+ * @param <T> the type of the value
+ */
+public final class EngineOption<T> {
+
+  private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]*");
+  private static final Pattern BYTES = Pattern.compile("([0-9]+) *(?:([kmgt])ib?)?");
+  private static final String UNITS = "KMGT";
+
+  private final String name;
+  private final String description;
+  private final Function<String, T> parser;
+
+  private EngineOption(String name, String description, Function<String, T> parser) {
+    if (!NAME.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "the name of an option has lower-case letters, digits and hyphens: " + name);
+    }
+    this.name = name;
+    this.description = Objects.requireNonNull(description, "description");
+    this.parser = Objects.requireNonNull(parser, "parser");
+  }
+
+  /**
+   * Creates an option of any type.
+   *
+   * @param name a lower-case letter, followed by such letters, digits and hyphens
+   * @param description one line for users, which should name the default
+   * @param parser reads a value without side effects. It refuses one with an {@link
+   *     IllegalArgumentException} whose message is the rule, such as {@code must be a URL}
+   * @throws IllegalArgumentException if the name is not valid
+   */
+  public static <T> EngineOption<T> of(
+      String name, String description, Function<String, T> parser) {
+    return new EngineOption<>(name, description, parser);
+  }
+
+  /** Creates an option for a whole number from {@code min} to {@code max}; see {@link #of}. */
+  public static EngineOption<Long> number(String name, String description, long min, long max) {
+    return of(
+        name,
+        description,
+        text -> {
+          if (!text.matches("-?[0-9]+")) {
+            throw new IllegalArgumentException("must be a whole number");
+          }
+          return within(new BigInteger(text), min, max, Long::toString);
+        });
+  }
+
+  /**
+   * Creates an option for {@code min} to {@code max} bytes, which users may write with a unit, such
+   * as {@code 512MiB}; see {@link #of}.
+   */
+  public static EngineOption<Long> bytes(String name, String description, long min, long max) {
+    return of(
+        name,
+        description,
+        text -> {
+          Matcher size = BYTES.matcher(text.toLowerCase(Locale.ROOT));
+          if (!size.matches()) {
+            throw new IllegalArgumentException(
+                "must be a whole number of bytes, or have the unit KiB, MiB, GiB or TiB");
+          }
+          String unit = size.group(2);
+          int power = unit == null ? 0 : 1 + UNITS.indexOf(unit.toUpperCase(Locale.ROOT));
+          BigInteger bytes = new BigInteger(size.group(1)).shiftLeft(10 * power);
+          return within(bytes, min, max, EngineOption::withUnit);
+        });
+  }
+
+  /** Creates an option that is {@code true} or {@code false}; see {@link #of}. */
+  public static EngineOption<Boolean> bool(String name, String description) {
+    return of(name, description, text -> Boolean.valueOf(among(List.of("true", "false"), text)));
+  }
+
+  /**
+   * Creates an option for one of several words; see {@link #of}. Users may write them in any case,
+   * and the engine gets them as they are spelled here.
+   */
+  public static EngineOption<String> oneOf(String name, String description, String... words) {
+    List<String> allowed = List.of(words);
+    return of(name, description, text -> among(allowed, text));
+  }
+
+  private static String among(List<String> words, String text) {
+    for (String word : words) {
+      if (word.equalsIgnoreCase(text)) {
+        return word;
+      }
+    }
+    throw new IllegalArgumentException("must be one of " + String.join(", ", words));
+  }
+
+  private static long within(BigInteger value, long min, long max, LongFunction<String> format) {
+    if (value.bitLength() >= Long.SIZE || value.longValue() < min || value.longValue() > max) {
+      throw new IllegalArgumentException(
+          "must be from " + format.apply(min) + " to " + format.apply(max));
+    }
+    return value.longValue();
+  }
+
+  private static String withUnit(long bytes) {
+    int power = bytes == 0 ? 0 : Math.min(UNITS.length(), Long.numberOfTrailingZeros(bytes) / 10);
+    return power == 0
+        ? Long.toString(bytes)
+        : "%d%ciB".formatted(bytes >> (10 * power), UNITS.charAt(power - 1));
+  }
+
+  /** The name before the equals sign. */
+  public String name() {
+    return name;
+  }
+
+  /** One line for users. */
+  public String description() {
+    return description;
+  }
+
+  /**
+   * Reads a value.
+   *
+   * @throws IllegalArgumentException with the rule that the text breaks
+   */
+  public T parse(String text) {
+    return parser.apply(text);
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

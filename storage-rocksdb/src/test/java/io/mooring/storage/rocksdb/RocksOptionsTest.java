@@ -1,0 +1,65 @@
+package io.mooring.storage.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.tck.ReferenceModel;
+import io.mooring.api.storage.tck.TckAssertions;
+import io.mooring.api.storage.tck.TckStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The options reach RocksDB, which records what it runs with in a file. */
+class RocksOptionsTest {
+
+  @TempDir Path directory;
+
+  @Test
+  void optionsMayChangeFromOneStartToTheNext() throws IOException {
+    TckStore store;
+    try (MvccEngine engine = open(Map.of("compression", "zstd", "background-jobs", "5"))) {
+      assertThat(recorded()).contains(" compression=kZSTD\n", " max_background_jobs=5\n");
+      store = new TckStore(engine, new ReferenceModel());
+      store.put("key", "value".repeat(1000)).commit();
+      engine.sync();
+    }
+    try (MvccEngine engine = open(Map.of("compression", "none"))) {
+      assertThat(recorded()).contains(" compression=kNoCompression\n", " max_background_jobs=2\n");
+      store.reopened(engine);
+      assertThat(engine.state().keyCount()).isOne();
+      TckAssertions.assertEqualsModel(engine, store.model());
+    }
+  }
+
+  @Test
+  void theBlockCacheHasTheSizeThatIsSet() {
+    EngineConfig config = config(Map.of("block-cache-bytes", "3GiB"));
+    assertThat(RocksTuning.of(1).with(config).cacheBytes()).isEqualTo(3L << 30);
+  }
+
+  private EngineConfig config(Map<String, String> options) {
+    return EngineConfig.of(directory, failure -> {}, new PinRegistry()).withOptions(options);
+  }
+
+  private MvccEngine open(Map<String, String> options) {
+    return new RocksEngineProvider().open(config(options));
+  }
+
+  private String recorded() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return Files.readString(
+          files
+              .filter(file -> file.getFileName().toString().startsWith("OPTIONS-"))
+              .max(Comparator.naturalOrder())
+              .orElseThrow());
+    }
+  }
+}
