@@ -30,8 +30,11 @@
 
 # Storage
 
-# memory, lmdb or rocksdb; a data directory keeps its own
+# memory, lmdb, rocksdb or a plug-in; a data directory keeps its own
 #storage-engine: lmdb
+
+# a setting of the engine, such as cache-bytes=1GiB; may be repeated
+#engine-option:
 
 # bytes of data at which writes are refused; 0: none (engine memory: by its heap)
 #quota-backend-bytes: 0

@@ -26,7 +26,8 @@ public final class CommandLineParser {
    * The parsed command line.
    *
    * @param action what to do
-   * @param flags values by flag name; the last one wins when a flag is repeated
+   * @param flags values by flag name; the last one wins when a flag is repeated, unless it is of
+   *     the kind {@link Flag.Kind#PAIRS}
    * @param notes flags that were accepted and have no effect
    */
   public record Parsed(Action action, Map<String, String> flags, List<String> notes) {}
@@ -71,7 +72,9 @@ public final class CommandLineParser {
     String name = equals < 0 ? body : body.substring(0, equals);
     Flag flag = FlagCatalogue.instance().find(name);
     if (flag != null) {
-      flags.put(name, equals < 0 ? value(flag) : body.substring(equals + 1));
+      String value = equals < 0 ? value(flag) : body.substring(equals + 1);
+      boolean adds = flag.kind() == Flag.Kind.PAIRS;
+      flags.merge(name, value, (first, last) -> adds ? first + "\n" + last : last);
       return;
     }
     switch (name) {

@@ -107,9 +107,7 @@ final class ConfigFile {
   /** Reads the keys of a block, whose name is empty for the top of the file. */
   private void readBlock(String block, MappingNode mapping) {
     String parent = block.isEmpty() ? "" : block + ".";
-    Consumer<String> repeated =
-        name -> warn("key " + ConfigException.quote(parent + name) + " is repeated; the last wins");
-    for (Map.Entry<String, Node> entry : YamlDocument.entries(mapping, repeated).entrySet()) {
+    for (Map.Entry<String, Node> entry : entries(parent, mapping).entrySet()) {
       String key = parent + entry.getKey();
       Node value = entry.getValue();
       if (!BLOCKS.containsKey(key)) {
@@ -124,6 +122,13 @@ final class ConfigFile {
     }
   }
 
+  private Map<String, Node> entries(String parent, MappingNode mapping) {
+    return YamlDocument.entries(
+        mapping,
+        name ->
+            warn("key " + ConfigException.quote(parent + name) + " is repeated; the last wins"));
+  }
+
   private void readKey(String key, String name, Node value) {
     Flag flag = FlagCatalogue.instance().find(name);
     if (name.startsWith("experimental-")) {
@@ -136,7 +141,7 @@ final class ConfigFile {
       String hint = Nearest.hint(name, FlagCatalogue.instance().names(), "");
       warn("unknown key " + ConfigException.quote(key) + " is ignored" + hint);
     } else {
-      String text = text(key, value);
+      String text = flag.kind() == Flag.Kind.PAIRS ? pairs(key, value) : text(key, value, ",");
       if (text.indexOf(MALFORMED) >= 0) {
         throw refuse(key + " must be UTF-8 text");
       }
@@ -146,20 +151,35 @@ final class ConfigFile {
     }
   }
 
-  private String text(String key, Node value) {
-    StringJoiner joined = new StringJoiner(",");
+  private String pairs(String key, Node value) {
+    if (!(value instanceof MappingNode mapping)) {
+      return text(key, value, "\n");
+    }
+    StringJoiner joined = new StringJoiner("\n");
+    for (Map.Entry<String, Node> entry : entries(key + ".", mapping).entrySet()) {
+      add(key, joined, entry.getKey() + "=" + text("each entry of " + key, entry.getValue(), ","));
+    }
+    return joined.toString();
+  }
+
+  private String text(String key, Node value, String separator) {
+    StringJoiner joined = new StringJoiner(separator);
     for (Node item : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
       String text = YamlDocument.scalar(item);
       if (text == null) {
         throw refuse(key + " must be one value or a list of values");
       }
-      joined.add(text);
-      // Aliases can repeat a long value many times.
-      if (joined.length() > MAX_BYTES) {
-        throw refuse(key + " must not be longer than " + MAX_BYTES + " characters");
-      }
+      add(key, joined, text);
     }
     return joined.toString();
+  }
+
+  private void add(String key, StringJoiner joined, String text) {
+    joined.add(text);
+    // Aliases can repeat a long value many times.
+    if (joined.length() > MAX_BYTES) {
+      throw refuse(key + " must not be longer than " + MAX_BYTES + " characters");
+    }
   }
 
   private @Nullable Node parse(String text) {

@@ -24,6 +24,11 @@ public record Flag(
     SWITCH("true|false"),
     DURATION("duration"),
     LIST("a,b"),
+    /**
+     * Entries with a name and a value. Each repetition of the flag adds a line; a file may have a
+     * mapping.
+     */
+    PAIRS("name=value"),
     URLS("urls"),
     FILE("file"),
     /** Any value or none, for a flag that is ignored. */

@@ -90,7 +90,12 @@ public final class FlagCatalogue {
         "storage-engine",
         Kind.TEXT,
         "lmdb",
-        "memory, lmdb or rocksdb; a data directory keeps its own");
+        "memory, lmdb, rocksdb or a plug-in; a data directory keeps its own");
+    honoured(
+        "engine-option",
+        Kind.PAIRS,
+        "",
+        "a setting of the engine, such as cache-bytes=1GiB; may be repeated");
     honoured(
         "quota-backend-bytes",
         Kind.BYTES,

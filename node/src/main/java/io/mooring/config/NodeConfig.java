@@ -80,7 +80,7 @@ public record NodeConfig(
         AuthSettings.read(settings),
         LogSettings.read(settings),
         TlsSettings.read(settings, dataDir, urls),
-        Disk.read(settings),
+        Disk.read(settings, engines),
         settings.warnings()); // last, since reading the others adds to them
   }
 
@@ -205,15 +205,18 @@ public record NodeConfig(
    * @param syncs whether a write waits until the disk has it; without this, a power failure loses
    *     writes that were answered
    * @param engineGiven whether a setting names the engine; otherwise a data directory keeps its own
+   * @param engineOptions the engine's own settings
    */
-  public record Disk(@Nullable Path walDir, boolean syncs, boolean engineGiven) {
+  public record Disk(
+      @Nullable Path walDir, boolean syncs, boolean engineGiven, EngineOptions engineOptions) {
 
-    private static Disk read(Settings settings) {
+    private static Disk read(Settings settings, Set<String> engines) {
       Setting walDir = settings.get("wal-dir");
       return new Disk(
           walDir.path(walDir.value()),
           !settings.get("unsafe-no-fsync").isTrue(),
-          settings.isSet("storage-engine") && !settings.get("storage-engine").value().isBlank());
+          settings.isSet("storage-engine") && !settings.get("storage-engine").value().isBlank(),
+          EngineOptions.read(settings, engines));
     }
   }
 

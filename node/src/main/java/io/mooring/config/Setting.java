@@ -49,6 +49,9 @@ public record Setting(
     if (flag.isSecret()) {
       return "...";
     }
+    if (flag.kind() == Flag.Kind.PAIRS) {
+      return value.replace('\n', ',').replaceAll("://[^\\s,]*@", "://...@");
+    }
     return flag.name().equals("discovery-endpoints") && !value.contains("://")
         ? value.replaceAll("\\S*@", "...@")
         : value.replaceAll("://\\S*@", "://...@");
@@ -166,7 +169,7 @@ public record Setting(
       case NUMBER, BYTES, MILLISECONDS -> number();
       case DURATION -> durationNs();
       case SWITCH -> isTrue();
-      case TEXT, LIST, URLS, FILE, OPTIONAL -> {}
+      case TEXT, LIST, PAIRS, URLS, FILE, OPTIONAL -> {}
     }
   }
 }

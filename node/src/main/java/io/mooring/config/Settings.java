@@ -21,8 +21,12 @@ public final class Settings {
   /** Prefixes of environment variables; the first one wins. */
   static final List<String> PREFIXES = List.of("MOORING_", "ETCD_");
 
-  /** Variables with the same prefix that the launcher script reads. */
-  private static final List<String> LAUNCHER_VARIABLES = List.of("MOORING_JAVA_OPTS");
+  /**
+   * Variables with the same prefix that are no settings: the launcher and the loader of plug-ins
+   * read them.
+   */
+  private static final List<String> LAUNCHER_VARIABLES =
+      List.of("MOORING_JAVA_OPTS", "MOORING_CLASSPATH", "MOORING_PLUGIN_DIR");
 
   private final Map<String, Setting> byName = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();

@@ -6,7 +6,6 @@ import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
-import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.background.DiskSpace;
@@ -23,6 +22,7 @@ import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.EtcdDirectory;
 import io.mooring.member.bootstrap.PeerUrls;
+import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
@@ -49,6 +49,7 @@ public final class MemberStorage {
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
   private final Host host;
+  private final ConfiguredEngine configured;
   private final DataDirectory directory;
   private final EngineEvents engineEvents;
   private final PinRegistry pins;
@@ -58,6 +59,7 @@ public final class MemberStorage {
 
   private MemberStorage(
       Host host,
+      ConfiguredEngine configured,
       DataDirectory directory,
       EngineEvents engineEvents,
       PinRegistry pins,
@@ -65,6 +67,7 @@ public final class MemberStorage {
       SegmentLog log,
       Bootstrap bootstrap) {
     this.host = host;
+    this.configured = configured;
     this.directory = directory;
     this.engineEvents = engineEvents;
     this.bootstrap = bootstrap;
@@ -92,15 +95,13 @@ public final class MemberStorage {
     // Only a first start takes the identity from the settings; later the directory has it.
     FormatFile stored = MemberFolder.format(given.dataDir());
     EtcdDirectory.check(given, stored == null);
+    ConfiguredEngine configured = Engines.find().configure(given);
     Identity owner = stored == null ? null : stored.identity();
     NodeConfig config = owner == null ? discovery.apply(given) : given;
-    EngineProvider provider = Engines.find().provider(MemberFolder.engine(config));
     Bootstrap bootstrap = owner == null ? Bootstrap.of(config, probe) : Bootstrap.known(owner);
     DataDirectory directory =
         DataDirectory.open(
-            config.dataDir(),
-            FormatFile.of(provider.name(), provider.formatVersion(), bootstrap.identity()),
-            config.disk().walDir());
+            config.dataDir(), configured.format(bootstrap.identity()), config.disk().walDir());
     EngineEvents events = new EngineEvents(fatal);
     MvccEngine engine = null;
     SegmentLog log = null;
@@ -112,7 +113,14 @@ public final class MemberStorage {
       SegmentLog.checkOwner(logFiles, logConfig);
       directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
       long storeBytes = directory.engines().liveBytes();
-      engine = provider.open(EngineConfig.of(directory.engines().live(), events, pins, storeBytes));
+      engine =
+          configured.open(
+              EngineConfig.of(
+                  directory.engines().live(),
+                  events,
+                  pins,
+                  storeBytes,
+                  host.resources().heapBytes()));
       log = openLog(directory, logFiles, logConfig, engine, files);
       Recovery.check(log, engine.state());
       found(config, bootstrap, directory, log);
@@ -126,7 +134,7 @@ public final class MemberStorage {
       }
       directory.seal();
       directory.warnIfShared();
-      return new MemberStorage(host, directory, events, pins, engine, log, bootstrap);
+      return new MemberStorage(host, configured, directory, events, pins, engine, log, bootstrap);
     } catch (IOException | LogException | EngineException e) {
       close(log, engine, directory);
       throw new StartException("data-dir: " + directory.root() + ": " + e.getMessage());
@@ -215,7 +223,7 @@ public final class MemberStorage {
    * @param setBytes value of the setting, see {@link SpaceQuota#of}
    */
   SpaceQuota quota(long setBytes) {
-    return SpaceQuota.of(setBytes, provider(), host.resources());
+    return SpaceQuota.of(setBytes, configured.provider(), host.resources());
   }
 
   /** Events of the engine's background work. */
@@ -245,11 +253,8 @@ public final class MemberStorage {
 
   /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
   MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
-    return provider().open(EngineConfig.of(empty, listener, pins, storeBytes));
-  }
-
-  private EngineProvider provider() {
-    return Engines.find().provider(engineName());
+    return configured.open(
+        EngineConfig.of(empty, listener, pins, storeBytes, host.resources().heapBytes()));
   }
 
   /** The log. It belongs to the log thread once a Raft driver has taken it. */

@@ -137,8 +137,11 @@ public final class LocalServers implements Target {
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(member.log.toFile()))
             .redirectInput(new File("/dev/null"));
-    // Settings for a server of the user must not change the measured ones.
-    builder.environment().keySet().removeIf(key -> key.matches("(ETCD|MOORING)_.*"));
+    // Settings for a server of the user must not change the measured ones. Plug-ins stay.
+    builder
+        .environment()
+        .keySet()
+        .removeIf(key -> key.matches("(ETCD|MOORING)_(?!CLASSPATH$|PLUGIN_DIR$).*"));
     member.process = builder.start();
   }
 

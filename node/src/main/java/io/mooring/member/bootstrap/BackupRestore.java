@@ -4,7 +4,6 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
-import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.backup.DatabaseLoader;
@@ -19,6 +18,7 @@ import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
+import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
@@ -91,9 +91,8 @@ public final class BackupRestore {
     try {
       checkUnused(target);
       Bootstrap bootstrap = Bootstrap.ofBackup(config, content(digest));
-      EngineProvider provider = Engines.find().provider(config.engine());
-      FormatFile format =
-          FormatFile.of(provider.name(), provider.formatVersion(), bootstrap.identity());
+      ConfiguredEngine engine = Engines.find().configure(config.engine(), config);
+      FormatFile format = engine.format(bootstrap.identity());
       boolean exists = Files.exists(target);
       Path beside = target.resolveSibling("." + target.getFileName() + DataDirectory.RESTORING);
       Path staging = exists ? target.resolve(DataDirectory.RESTORING) : beside;
@@ -103,7 +102,7 @@ public final class BackupRestore {
       }
       Loaded loaded;
       try (BoltReader database = BoltReader.open(snapshot)) {
-        loaded = fill(staging, format, bootstrap, database);
+        loaded = fill(staging, engine, bootstrap, database);
       }
       publish(staging, target, exists);
       FormatFile.syncDirectory(parent);
@@ -154,13 +153,14 @@ public final class BackupRestore {
   }
 
   /** Writes a complete data directory, durably. On failure it is removed. */
-  private Loaded fill(Path staging, FormatFile format, Bootstrap bootstrap, BoltReader database)
+  private Loaded fill(
+      Path staging, ConfiguredEngine engine, Bootstrap bootstrap, BoltReader database)
       throws IOException {
-    EngineProvider provider = Engines.find().provider(format.engine());
+    FormatFile format = engine.format(bootstrap.identity());
     DataDirectory.remove(staging);
     boolean complete = false;
     try (DataDirectory directory = DataDirectory.open(staging, format)) {
-      Loaded loaded = load(provider, directory, bootstrap, database);
+      Loaded loaded = load(engine, directory, bootstrap, database);
       beginLog(directory);
       directory.seal();
       complete = true;
@@ -173,13 +173,16 @@ public final class BackupRestore {
   }
 
   private Loaded load(
-      EngineProvider provider, DataDirectory directory, Bootstrap bootstrap, BoltReader database)
+      ConfiguredEngine configured,
+      DataDirectory directory,
+      Bootstrap bootstrap,
+      BoltReader database)
       throws IOException {
     AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
     EngineListener listener = failure::set;
     Path live = directory.engines().live();
     Loaded loaded;
-    try (MvccEngine engine = provider.open(EngineConfig.of(live, listener, new PinRegistry()))) {
+    try (MvccEngine engine = configured.open(EngineConfig.of(live, listener, new PinRegistry()))) {
       loaded = new DatabaseLoader(database, engine, progress).load(founders(bootstrap), revisions);
     }
     EngineException failed = failure.get();

@@ -2,27 +2,65 @@ package io.mooring.member.datadir;
 
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.base.StartException;
+import io.mooring.config.ConfigException;
+import io.mooring.config.NodeConfig;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.security.CodeSource;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The storage engines on the class path, by name. */
+/** The storage engines of this process by name: those on the class path, and plug-ins. */
 public final class Engines {
+
+  private static volatile List<EngineProvider> plugins = List.of();
 
   private final Map<String, EngineProvider> byName = new TreeMap<>();
 
-  private Engines() {
-    for (EngineProvider provider :
-        ServiceLoader.load(EngineProvider.class, Engines.class.getClassLoader())) {
-      byName.put(provider.name(), provider);
+  private Engines(List<EngineProvider> added) {
+    try {
+      ServiceLoader.load(EngineProvider.class, Engines.class.getClassLoader()).forEach(this::add);
+    } catch (ServiceConfigurationError | LinkageError e) {
+      throw new StartException(
+          "storage-engine: one on the class path cannot be loaded: " + describe(e), e);
+    }
+    added.forEach(this::add);
+  }
+
+  private void add(EngineProvider provider) {
+    EngineProvider other = byName.putIfAbsent(provider.name(), provider);
+    if (other != null) {
+      throw new StartException(
+          "%s: the engine name %s is taken by %s"
+              .formatted(origin(provider.getClass()), provider.name(), origin(other.getClass())));
     }
   }
 
-  /** Finds all engines. */
+  /**
+   * Finds all engines.
+   *
+   * @throws StartException if one cannot be loaded, or two have the same name
+   */
   public static Engines find() {
-    return new Engines();
+    return new Engines(plugins);
+  }
+
+  /**
+   * Makes {@link #find} include engines from another class loader. This is for the program that
+   * owns the process; another application has its engines on its class path.
+   *
+   * @return all engines
+   * @throws StartException if a name is taken; nothing is added then
+   */
+  public static Engines plugIn(List<EngineProvider> providers) {
+    Engines all = new Engines(providers);
+    plugins = List.copyOf(providers);
+    return all;
   }
 
   /** The names of the engines, in alphabetical order. */
@@ -34,8 +72,55 @@ public final class Engines {
   public EngineProvider provider(String name) {
     EngineProvider provider = byName.get(name);
     if (provider == null) {
-      throw new StartException("storage-engine: " + name + ": no such engine in this build");
+      throw new StartException(
+          ("storage-engine: %s: no such engine is installed, only %s; add its jar to the plug-ins"
+                  + " or to the class path")
+              .formatted(name, String.join(", ", names())));
     }
     return provider;
+  }
+
+  /**
+   * Returns the engine of a start: the one that is set, or else the one that wrote the data
+   * directory. Changes no file.
+   *
+   * @throws ConfigException for an option that the engine does not have, or a bad value
+   */
+  public ConfiguredEngine configure(NodeConfig config) {
+    return configure(MemberFolder.engine(config), config);
+  }
+
+  /** Returns an engine with the options of a member; see {@link #configure(NodeConfig)}. */
+  public ConfiguredEngine configure(String name, NodeConfig config) {
+    EngineProvider provider = provider(name);
+    Map<String, String> options = config.disk().engineOptions().valuesFor(provider, byName);
+    return new ConfiguredEngine(provider, options, config.disk().syncs());
+  }
+
+  /** Returns the jar or directory from which a class comes; failing that, its name. */
+  public static String origin(Class<?> type) {
+    CodeSource source = type.getProtectionDomain().getCodeSource();
+    if (source == null || source.getLocation() == null) {
+      return type.getName();
+    }
+    try {
+      boolean file = source.getLocation().getProtocol().equals("file");
+      return (file ? Path.of(source.getLocation().toURI()) : source.getLocation()).toString();
+    } catch (URISyntaxException | IllegalArgumentException e) {
+      return source.getLocation().toString();
+    }
+  }
+
+  /** Returns one line about a failure of an engine's code, in terms of what an operator can do. */
+  public static String describe(Throwable failure) {
+    Throwable root = failure;
+    for (int depth = 0; root.getCause() != null && depth < 16; depth++) {
+      root = root.getCause();
+    }
+    String line =
+        root instanceof ClassNotFoundException
+            ? "it needs the class " + root.getMessage() + "; add the jar that has it"
+            : root.toString();
+    return line.replaceAll("\\p{Cc}+", " ");
   }
 }

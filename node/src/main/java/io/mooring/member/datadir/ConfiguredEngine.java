@@ -1,0 +1,46 @@
+package io.mooring.member.datadir;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.MvccEngine;
+import java.util.Map;
+
+/**
+ * The storage engine of a member, with the settings that every store of it is opened with.
+ *
+ * @param options checked values by name
+ * @param syncs see {@link EngineConfig#syncs}
+ */
+public record ConfiguredEngine(
+    EngineProvider provider, Map<String, String> options, boolean syncs) {
+
+  /** Returns what a data directory of this engine records. */
+  public FormatFile format(Identity owner) {
+    return FormatFile.of(provider.name(), provider.formatVersion(), owner);
+  }
+
+  /**
+   * Opens a store. Blocks.
+   *
+   * @throws EngineException also for whatever else the engine's code throws, and then names its jar
+   */
+  public MvccEngine open(EngineConfig config) {
+    Thread thread = Thread.currentThread();
+    ClassLoader previous = thread.getContextClassLoader();
+    // Libraries such as JDBC drivers look there, and threads that the engine starts inherit it.
+    thread.setContextClassLoader(provider.getClass().getClassLoader());
+    try {
+      return provider.open(config.withOptions(options).withSyncs(syncs));
+    } catch (EngineException e) {
+      throw e;
+    } catch (RuntimeException | LinkageError e) {
+      String message =
+          "the engine %s of %s cannot be opened: %s"
+              .formatted(provider.name(), Engines.origin(provider.getClass()), Engines.describe(e));
+      throw new EngineException(EngineException.Kind.IO, message, e);
+    } finally {
+      thread.setContextClassLoader(previous);
+    }
+  }
+}
