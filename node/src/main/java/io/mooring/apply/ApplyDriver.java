@@ -9,6 +9,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.FatalHandler;
@@ -25,7 +26,6 @@ import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Applier;
 import io.mooring.raft.CommandEntry;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>Runs on the apply loop, whose tasks may block: a commit waits while the engine's write-behind
  * buffer is full, and this slows down the whole system as intended. Any exception here stops the
  * member, and no command of the batch is acknowledged. The delete of very many keys would take
- * seconds, and is left to a {@link LargeDelete}.
+ * seconds, and is left to a {@link LargeDeleteDriver}.
  */
 public final class ApplyDriver implements Applier {
 
@@ -110,18 +110,8 @@ public final class ApplyDriver implements Applier {
   private final ApplyMeter meter = new ApplyMeter();
   private final List<ConfigurationChange> configurationChanges = new ArrayList<>();
   private final CompactionWaiters compactionWaiters = new CompactionWaiters();
+  private final LargeDeleteDriver largeDeletes;
   private Prefetcher prefetcher = new Prefetcher(task -> {});
-  private LargeDelete.@Nullable Config largeDeletes;
-  private @Nullable LargeDelete deleting;
-
-  /**
-   * Entries and other steps that wait for the end of {@link #deleting}, in the order of their
-   * arrival. The raft core limits the entries, as it does for the mailbox.
-   */
-  private final List<Runnable> held = new ArrayList<>();
-
-  /** Snapshots that wait for the same; later entries do not wait for them. */
-  private final List<Reply<ViewSnapshot>> freezes = new ArrayList<>();
 
   private @Nullable WriteBatch batch;
   private int batchEntries;
@@ -151,6 +141,7 @@ public final class ApplyDriver implements Applier {
     this.pins = pins;
     this.listener = listener;
     this.fatal = fatal;
+    largeDeletes = new LargeDeleteDriver(loop, new LargeDeleteWriter(), fatal);
     machine = Machine.restore(engine);
     view = machine.view(engine);
     mailbox = new Mailbox<>(loop, MAILBOX_CAPACITY, this::receive);
@@ -177,15 +168,11 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Lets very many keys be deleted in the background; without this call the apply thread deletes
-   * them. Any thread.
-   *
-   * @param background a loop whose tasks may block, and that does nothing else
-   * @param minKeys number of keys from which a delete is large, 1 or more
-   * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
+   * See {@link LargeDeleteDriver#enable}. Without this call the apply thread deletes any number of
+   * keys itself. Any thread.
    */
-  public void runLargeDeletesOn(Loop background, int minKeys, long maxPreviewBytes) {
-    loop.execute(() -> largeDeletes = new LargeDelete.Config(background, minKeys, maxPreviewBytes));
+  public void runLargeDeletesOn(Loop deleteLoop, int minKeys, long maxPreviewBytes) {
+    loop.execute(() -> largeDeletes.enable(deleteLoop, minKeys, maxPreviewBytes));
   }
 
   /** Lowers what a batch collects for watchers if the heap is small. Any thread. */
@@ -274,8 +261,8 @@ public final class ApplyDriver implements Applier {
   }
 
   private void freeze(Reply<ViewSnapshot> reply) {
-    if (deleting != null) {
-      freezes.add(reply);
+    if (largeDeletes.isRunning()) {
+      largeDeletes.holdRead(() -> freeze(reply));
       return;
     }
     try {
@@ -349,10 +336,10 @@ public final class ApplyDriver implements Applier {
   }
 
   private void runOrHold(Runnable step) {
-    if (deleting == null) {
-      step.run();
+    if (largeDeletes.isRunning()) {
+      largeDeletes.hold(() -> runOrHold(step));
     } else {
-      held.add(() -> runOrHold(step));
+      step.run();
     }
   }
 
@@ -380,7 +367,7 @@ public final class ApplyDriver implements Applier {
       }
       if (!tryApply(entry, reply)) {
         Committed rest = committed.from(i);
-        held.add(() -> receive(List.of(rest)));
+        largeDeletes.hold(() -> receive(List.of(rest)));
         return;
       }
       if (batchEntries >= MAX_COMMIT_ENTRIES
@@ -392,32 +379,24 @@ public final class ApplyDriver implements Applier {
 
   /** Applies an entry, unless it must wait for the end of a large delete. */
   private boolean tryApply(Entry entry, @Nullable Reply<Outcome> reply) {
-    LargeDelete running = deleting;
-    if (running != null && !(held.isEmpty() && running.acceptsEntries())) {
+    if (!largeDeletes.acceptsEntries()) {
       return false;
     }
     byte[] data = CommandEntry.command(entry);
     Command command = data == null ? null : CommandCodec.decode(data);
-    LargeDelete.Config config = largeDeletes;
-    if (command != null && config != null) {
-      List<DeleteTarget> large = machine.largeDeletes(command, batch(), config.minKeys());
-      if (!large.isEmpty()) {
-        if (running != null && !running.acceptsLarge()) {
+    if (command != null) {
+      List<DeleteTarget> targets = largeDeletes.targetsOf(command, machine, batch());
+      if (!targets.isEmpty()) {
+        if (!largeDeletes.acceptsLarge()) {
           return false;
         }
         commit();
-        LargeDelete background = running == null ? beginPreview(config) : running;
-        applyLarge(entry, command, reply, large, background);
-        if (running == null) {
-          background.start();
-        }
+        largeDeletes.apply(entry, command, reply, targets, machine, engine);
         return true;
       }
     }
     apply(entry, command, reply);
-    if (running != null) {
-      running.add(entry);
-    }
+    largeDeletes.applied(entry);
     return true;
   }
 
@@ -430,11 +409,13 @@ public final class ApplyDriver implements Applier {
       machine.skip(entry.index(), entry.term());
       recordConfiguration(entry, true);
     } else {
-      answer(command, execute(open, entry, command, budgetFor(reply)), reply);
+      answer(command, execute(open, entry, command, reply), reply);
     }
   }
 
-  private Outcome execute(WriteBatch open, Entry entry, Command command, InlineReadBudget budget) {
+  private Outcome execute(
+      WriteBatch open, Entry entry, Command command, @Nullable Reply<Outcome> reply) {
+    InlineReadBudget budget = InlineReadBudget.of(reply != null);
     long beganNs = loop.nowNs();
     Outcome outcome = machine.apply(open, entry.index(), entry.term(), command, effects, budget);
     long tookNs = loop.nowNs() - beganNs;
@@ -462,52 +443,6 @@ public final class ApplyDriver implements Applier {
       replyWhenReclaimed(command.getCompaction().getRevision(), reply, outcome);
     } else {
       replies.succeed(reply, pinned(outcome, engine));
-    }
-  }
-
-  static InlineReadBudget budgetFor(@Nullable Reply<Outcome> reply) {
-    return reply == null ? InlineReadBudget.unwanted() : InlineReadBudget.small();
-  }
-
-  /** Gives machine and engine to the background thread, and goes on with a preview. */
-  private LargeDelete beginPreview(LargeDelete.Config config) {
-    RangeTombstoneEngine preview = new RangeTombstoneEngine(engine);
-    LargeDelete background =
-        new LargeDelete(
-            config,
-            step -> loop.execute(() -> guarded(step)),
-            fatal,
-            machine,
-            preview,
-            new DeleteResults());
-    deleting = background;
-    meter.largeDeleteRunning(true);
-    machine = machine.preview(preview);
-    engine = preview;
-    return background;
-  }
-
-  /**
-   * Applies a large delete to the preview, as a batch of its own. Watchers of its keys read the
-   * events from the engine.
-   */
-  private void applyLarge(
-      Entry entry,
-      Command command,
-      @Nullable Reply<Outcome> reply,
-      List<DeleteTarget> large,
-      LargeDelete background) {
-    RangeTombstoneEngine.Batch hiding = background.preview().begin(large);
-    Outcome outcome = execute(begin(hiding), entry, command, budgetFor(reply));
-    KeyRange unlisted = hiding.hiddenChanges();
-    // Only the real machine finds out which keys a range had. The end of a lease does not tell.
-    boolean answersNow = unlisted == null || large.get(0).isLease();
-    answer(command, outcome, answersNow ? reply : null);
-    commit(unlisted);
-    if (unlisted == null) {
-      background.add(entry); // it was refused, or has taken another branch
-    } else {
-      background.addLarge(entry, answersNow ? null : reply);
     }
   }
 
@@ -657,8 +592,36 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  /** Answers the callers of large deletes, and ends the preview. */
-  private final class DeleteResults implements LargeDelete.Listener {
+  /** What large deletes may do with machine, engine and batch. */
+  private final class LargeDeleteWriter implements LargeDeleteDriver.Writer {
+
+    @Override
+    public void runGuarded(Runnable step) {
+      guarded(step);
+    }
+
+    @Override
+    public Outcome execute(
+        WriteBatch open, Entry entry, Command command, @Nullable Reply<Outcome> reply) {
+      return ApplyDriver.this.execute(begin(open), entry, command, reply);
+    }
+
+    @Override
+    public void answer(Command command, Outcome outcome, @Nullable Reply<Outcome> reply) {
+      ApplyDriver.this.answer(command, outcome, reply);
+    }
+
+    @Override
+    public void commit(@Nullable KeyRange unlisted) {
+      ApplyDriver.this.commit(unlisted);
+    }
+
+    @Override
+    public void previewBegan(Machine preview, MvccEngine previewEngine) {
+      meter.largeDeleteRunning(true);
+      machine = preview;
+      engine = previewEngine;
+    }
 
     @Override
     public void deleted(
@@ -676,24 +639,18 @@ public final class ApplyDriver implements Applier {
     }
 
     @Override
-    public void caughtUp(Machine real, MvccEngine realEngine) {
+    public void previewEnded(Machine real, MvccEngine realEngine) {
       Check.that(
           real.appliedIndex() == machine.appliedIndex()
               && real.revision() == machine.revision()
               && real.compactRevision() == machine.compactRevision(),
           "the machine and its preview differ (P25)",
           real.appliedIndex());
-      deleting = null;
       meter.largeDeleteRunning(false);
       machine = real;
       engine = realEngine;
       publish(null);
       scheduleMaintenance();
-      freezes.forEach(ApplyDriver.this::freeze);
-      freezes.clear();
-      List<Runnable> steps = List.copyOf(held);
-      held.clear();
-      steps.forEach(ApplyDriver.this::guarded);
     }
   }
 

@@ -20,6 +20,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.testing.Covers;
+import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.hash.StateHash;
@@ -123,7 +124,7 @@ class LargeDeleteTest {
             .setAlarm(AlarmType.CORRUPT)
             .setMemberID(1);
     fixture.add(Command.newBuilder().setAlarm(alarm).build());
-    for (int i = 0; i <= LargeDelete.MAX_DELETES; i++) {
+    for (int i = 0; i <= LargeDeleteDriver.MAX_DELETES; i++) {
       Future<Outcome> delete = fixture.add(deletePrefix("a/"));
       fixture.run();
       assertThat(delete.result().refusal()).isEqualTo(EtcdError.CORRUPT_CLUSTER);
@@ -154,7 +155,7 @@ class LargeDeleteTest {
   @Test
   @Covers("R28")
   void writesWaitBehindTooManyLargeDeletes() {
-    for (int i = 0; i < LargeDelete.MAX_DELETES; i++) {
+    for (int i = 0; i < LargeDeleteDriver.MAX_DELETES; i++) {
       fixture.add(deletePrefix("a/"));
       for (int key = 0; key < KEYS; key++) {
         fixture.add(put("a/" + key, "again"));

@@ -31,6 +31,11 @@ public final class InlineReadBudget {
     bytesLeft = bytes;
   }
 
+  /** Returns the budget of a command on a member: {@link #small} or {@link #unwanted}. */
+  public static InlineReadBudget of(boolean hasCaller) {
+    return hasCaller ? small() : unwanted();
+  }
+
   /**
    * Returns the budget of a command without a caller: nothing is read, and the reply is unusable.
    */

@@ -1,4 +1,4 @@
-package io.mooring.apply;
+package io.mooring.apply.largedelete;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
@@ -23,23 +23,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes very many keys on another thread, so that later entries need not wait for it. A million
- * keys are one revision and one engine commit, which take seconds.
- *
- * <p>For that time there are two machines. The apply thread goes on with a <em>preview</em>: a copy
- * of the machine over a {@link RangeTombstoneEngine}, which shows the keys as deleted at once. The
- * real machine and its engine move to the background thread. There the machine applies the delete,
- * and then each entry that the preview has applied meanwhile, further large deletes included, until
- * it has caught up.
- *
- * <pre>
- *   apply thread   machine ─┬─ preview: delete, 9, 10, 11, 12, 13 ──────────────┬─ machine: 14 …
- *   background              └─ machine: delete ............... 9, 10, 11 │ 12, 13 ┘
- * </pre>
- *
- * <p>Machines are deterministic, so clients cannot tell which one has answered, and members need
- * not agree on which deletes are large. Only the real machine stores anything or keeps the state
- * hash. Confined to the apply thread, except for the rounds.
+ * One run of the real machine on the delete thread: from a large delete until it has caught up with
+ * the preview. It gets its entries in rounds. Confined to the apply thread, except for the rounds.
  */
 final class LargeDelete {
 
@@ -49,20 +34,14 @@ final class LargeDelete {
    */
   private static final long LAST_ROUND_BYTES = 256 << 10;
 
-  /** Size of the entries after which the background thread commits. */
+  /** Size of the entries after which the delete thread commits. */
   private static final long COMMIT_BYTES = 256 << 10;
-
-  /**
-   * Range tombstones, and large deletes, after which the next large delete waits for the end of the
-   * preview. Otherwise a stream of them would leave the real machine further and further behind.
-   */
-  static final int MAX_DELETES = 16;
 
   /** Estimated heap size of an entry without its data. */
   private static final int ENTRY_BYTES = 100;
 
   /**
-   * The thread and the size threshold for deletes in the background.
+   * The thread and the size threshold of large deletes.
    *
    * @param loop a loop whose tasks may block
    * @param minKeys 1 or more
@@ -89,11 +68,11 @@ final class LargeDelete {
   private final RangeTombstoneEngine preview;
   private final Listener listener;
 
-  // Both belong to the background thread, until the listener gets them back.
+  // Both belong to the delete thread, until the listener gets them back.
   private final Machine machine;
   private final MvccEngine engine;
 
-  /** Entries that the background thread has not got yet. */
+  /** Entries that the delete thread has not got yet. */
   private final ArrayDeque<Pending> behind = new ArrayDeque<>();
 
   private int deletes;
@@ -132,7 +111,7 @@ final class LargeDelete {
 
   /** Returns whether the preview may apply a large delete; if not, it waits for the end. */
   boolean acceptsLarge() {
-    return Math.max(deletes, preview.tombstoneCount()) < MAX_DELETES;
+    return Math.max(deletes, preview.tombstoneCount()) < LargeDeleteDriver.MAX_DELETES;
   }
 
   /** Returns whether the preview may apply another entry; if not, the entry waits for the end. */
@@ -170,7 +149,7 @@ final class LargeDelete {
     entryBytes += ENTRY_BYTES + pending.entry().data().length;
   }
 
-  /** Runs work on the background thread, and then the next round. */
+  /** Runs work on the delete thread, and then the next round. */
   private void round(Runnable work) {
     config
         .loop()
@@ -188,7 +167,7 @@ final class LargeDelete {
 
   /**
    * Starts one large delete, or all entries up to the next one. Such rounds get shorter, since the
-   * background thread needs to send neither replies nor events.
+   * delete thread needs to send neither replies nor events.
    */
   private void nextRound() {
     if (behind.isEmpty()) {
@@ -211,11 +190,11 @@ final class LargeDelete {
     round(() -> applyAgain(entries));
   }
 
-  /** Background thread. */
+  /** Delete thread. */
   private void delete(Entry entry, @Nullable Reply<Outcome> reply) {
     long beganNs = config.loop().nowNs();
     byte[] data = Check.present(CommandEntry.command(entry), "a delete without a command");
-    InlineReadBudget budget = ApplyDriver.budgetFor(reply);
+    InlineReadBudget budget = InlineReadBudget.of(reply != null);
     WriteBatch batch = engine.begin();
     Outcome outcome =
         machine.apply(
@@ -228,7 +207,7 @@ final class LargeDelete {
     machine.commit(engine.begin());
   }
 
-  /** Background thread. The preview has reported outcomes and effects already. */
+  /** Delete thread. The preview has reported outcomes and effects already. */
   private void applyAgain(List<Entry> entries) {
     for (Iterator<Entry> rest = entries.iterator(); rest.hasNext(); ) {
       WriteBatch batch = engine.begin();
