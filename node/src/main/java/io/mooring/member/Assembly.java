@@ -12,6 +12,8 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.machine.Outcome;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ClientListener;

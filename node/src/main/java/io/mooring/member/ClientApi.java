@@ -10,6 +10,7 @@ import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseVerticle;
+import io.mooring.member.listeners.InternalListeners;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
 import io.mooring.metrics.LeaseMetrics;

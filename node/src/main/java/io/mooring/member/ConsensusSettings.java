@@ -10,14 +10,7 @@ import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 
 /** Converts the settings of a member to those of its Raft driver. */
-public final class ConsensusSettings {
-
-  /**
-   * The largest entry that another member may send. It may allow larger requests than this one, as
-   * during a rolling change of the setting, and a log cannot go on past an entry that is refused.
-   */
-  public static final int MAX_PEER_ENTRY_BYTES =
-      NodeConfig.Limits.MAX_REQUEST_BYTES + Limits.MESSAGE_OVERHEAD_BYTES;
+final class ConsensusSettings {
 
   private ConsensusSettings() {}
 

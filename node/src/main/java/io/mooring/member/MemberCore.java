@@ -161,7 +161,18 @@ public final class MemberCore {
 
   /** Builds what runs on the event loop of Raft. */
   private RaftVerticle.Parts build(VertxLoop raftLoop, VertxLoop linkLoop) {
-    ClusterNetwork peers = new ClusterNetwork(this, linkLoop);
+    ClusterNetwork peers =
+        new ClusterNetwork(
+            new ClusterNetwork.Self(
+                config,
+                info,
+                tls.peers(),
+                storage.bootstrap().members(),
+                apply::view,
+                names,
+                this::removed),
+            linkLoop,
+            loops.peer());
     SnapshotService transfers =
         new SnapshotService(
             loops.transfer(),

@@ -10,6 +10,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.RegistryDiscovery;
 import io.mooring.member.bootstrap.SrvDiscovery;
+import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ClientServer;
@@ -104,7 +105,7 @@ public final class Node implements AutoCloseable {
               config,
               host,
               given -> RegistryDiscovery.resolve(dns.resolve(given)),
-              ClusterProbe.overPeerUrls(loops, tls.peers()),
+              ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
               loops.files(),
               fatal);
       core = new MemberCore(config, host, fatal, loops, tls, storage);

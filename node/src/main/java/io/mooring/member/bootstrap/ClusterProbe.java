@@ -3,7 +3,7 @@ package io.mooring.member.bootstrap;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.eventloop.Futures;
-import io.mooring.member.Loops;
+import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.tls.Tls;
 import io.mooring.peer.PeerProbe;
 import java.net.URI;
@@ -33,11 +33,11 @@ public interface ClusterProbe {
   record Found(long clusterId, List<Member> members) {}
 
   /** Returns a probe that asks all members at once and waits for 2 s. */
-  static ClusterProbe overPeerUrls(Loops loops, Tls tls) {
+  static ClusterProbe overPeerUrls(VertxLoop caller, Tls tls) {
     long timeoutNs = TimeUnit.SECONDS.toNanos(2);
     return peerUrls -> {
       List<ClusterDescription> descriptions =
-          Futures.await(PeerProbe.ask(loops.caller(), tls, peerUrls, timeoutNs), "asking members");
+          Futures.await(PeerProbe.ask(caller, tls, peerUrls, timeoutNs), "asking members");
       return descriptions.stream()
           .filter(each -> each.getMembersCount() > 0)
           .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))

@@ -2,15 +2,16 @@ package io.mooring.member.peers;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Check;
+import io.mooring.base.Limits;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.View;
+import io.mooring.machine.cluster.MemberNames;
 import io.mooring.machine.cluster.MemberTable;
-import io.mooring.member.ConsensusSettings;
-import io.mooring.member.InternalListeners;
-import io.mooring.member.MemberCore;
+import io.mooring.member.listeners.InternalListeners;
 import io.mooring.net.http.VersionPage;
+import io.mooring.net.tls.Tls;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerConfig;
 import io.mooring.peer.PeerEndpoint;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +49,32 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterNetwork
     implements RaftVerticle.Network, PeerEvents, SnapshotService.Carrier {
 
-  private final MemberCore core;
+  /**
+   * The largest entry that another member may send. It may allow larger requests than this one, as
+   * during a rolling change of the setting, and a log cannot go on past an entry that is refused.
+   */
+  private static final int MAX_PEER_ENTRY_BYTES =
+      NodeConfig.Limits.MAX_REQUEST_BYTES + Limits.MESSAGE_OVERHEAD_BYTES;
+
+  /**
+   * The member that the network belongs to.
+   *
+   * @param tls of the peer URLs
+   * @param known the members that the settings or a probe name; empty once the member table has
+   *     some
+   * @param applied the newest view of the apply thread
+   * @param removed called when another member says that this one was removed from the cluster
+   */
+  public record Self(
+      NodeConfig config,
+      MemberInfo info,
+      Tls tls,
+      List<Member> known,
+      Supplier<View> applied,
+      MemberNames names,
+      Runnable removed) {}
+
+  private final Self self;
   private final VertxLoop peerLoop;
   private final LeaderRequestHandler leaderRequests;
   private final PeerNetwork network;
@@ -62,12 +89,12 @@ public final class ClusterNetwork
   private volatile @Nullable InternalListeners listeners;
 
   /** Builds the network; it connects and binds nothing before {@link #start}. */
-  public ClusterNetwork(MemberCore core, VertxLoop raftLoop) {
-    this.core = core;
-    this.peerLoop = core.loops().peer();
-    NodeConfig config = core.config();
-    MemberInfo info = core.info();
-    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, core.apply()::view);
+  public ClusterNetwork(Self self, VertxLoop raftLoop, VertxLoop peerLoop) {
+    this.self = self;
+    this.peerLoop = peerLoop;
+    NodeConfig config = self.config();
+    MemberInfo info = self.info();
+    this.leaderRequests = new LeaderRequestHandler(peerLoop, info, self.applied());
     this.version = new VersionPage(info);
     this.network =
         new PeerNetwork(
@@ -79,9 +106,8 @@ public final class ClusterNetwork
                 info.ownVersion(),
                 new SecureRandom().nextLong() | 1,
                 config.urls().advertisePeer(),
-                core.tls().peers()),
-            PeerConfig.of(
-                ConsensusSettings.MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs()),
+                self.tls()),
+            PeerConfig.of(MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs()),
             this,
             leaderRequests);
   }
@@ -100,14 +126,14 @@ public final class ClusterNetwork
   /** Uses the members that the settings or a probe name, until the member table has some. */
   @Override
   public Future<Void> start() {
-    List<Member> known = core.storage().bootstrap().members();
+    List<Member> known = self.known();
     if (known.isEmpty()) {
-      follow(core.apply().view());
+      follow(self.applied().get());
     } else {
       network.update(new PeerAddresses(urls(known), Set.of()));
     }
     return InternalListeners.start(
-            peerLoop, core.config().urls().listenPeer(), core.tls().peers(), this::handle)
+            peerLoop, self.config().urls().listenPeer(), self.tls(), this::handle)
         .onSuccess(bound -> listeners = bound)
         .mapEmpty();
   }
@@ -185,12 +211,12 @@ public final class ClusterNetwork
 
   @Override
   public void removed() {
-    core.removed();
+    self.removed().run();
   }
 
   @Override
   public String name(long memberId) {
-    return core.names().of(memberId);
+    return self.names().of(memberId);
   }
 
   /** See {@link PeerNetwork#cut}. */

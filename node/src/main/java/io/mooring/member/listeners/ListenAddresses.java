@@ -1,4 +1,4 @@
-package io.mooring.member;
+package io.mooring.member.listeners;
 
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Turns listen URLs into addresses, and checks them before the data directory is touched. */
-final class ListenAddresses {
+public final class ListenAddresses {
 
   private ListenAddresses() {}
 
   /** Returns the address to bind for a listen URL. */
-  static SocketAddress of(URI url) {
+  public static SocketAddress of(URI url) {
     String path = MemberUrl.socketPath(url);
     return path == null
         ? SocketAddress.inetSocketAddress(MemberUrl.port(url), MemberUrl.host(url))
@@ -36,7 +36,7 @@ final class ListenAddresses {
    * Groups client URLs by their address, in their order: one address may serve both {@code http}
    * and {@code https}. Each URL with port 0 gets a port of its own.
    */
-  static List<List<URI>> byAddress(List<URI> urls) {
+  public static List<List<URI>> byAddress(List<URI> urls) {
     Map<Object, List<URI>> groups = new LinkedHashMap<>();
     for (URI url : urls) {
       SocketAddress address = of(url);
@@ -56,7 +56,7 @@ final class ListenAddresses {
    *
    * @throws StartException names the flag and the address
    */
-  static void checkFree(Urls urls) {
+  public static void checkFree(Urls urls) {
     List<ServerSocket> held = new ArrayList<>();
     try {
       check("listen-client-urls", onePerAddress(urls.listenClient()), held);

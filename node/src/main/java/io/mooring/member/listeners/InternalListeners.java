@@ -1,4 +1,4 @@
-package io.mooring.member;
+package io.mooring.member.listeners;
 
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;

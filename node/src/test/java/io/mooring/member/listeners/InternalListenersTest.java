@@ -1,4 +1,4 @@
-package io.mooring.member;
+package io.mooring.member.listeners;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
