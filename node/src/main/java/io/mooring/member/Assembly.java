@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.PublishMember;
 import io.mooring.auth.JwtKeys;
+import io.mooring.auth.Logins;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
@@ -23,10 +24,13 @@ import io.mooring.net.http.OptionalTls;
 import io.mooring.read.Readers;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,7 +106,7 @@ final class Assembly {
     Runnable stopBackground = loops.deploy(background, "the lease clock");
     undo.push(stopBackground);
 
-    Logins logins = Logins.start(core, tokenKeys, readers, background.loop()::nowNs);
+    Logins logins = startLogins(readers, background.loop()::nowNs);
     undo.push(logins::close);
     ClientApi api = new ClientApi(core, background, readers, calls, logins);
     InternalListeners metrics =
@@ -132,6 +136,19 @@ final class Assembly {
             "listening for clients");
     loops.connections().limit(clients.ports(), core.resources());
     return new Node(core, readers, tasks, stopBackground, closeMetrics, logins, clients);
+  }
+
+  private Logins startLogins(Readers readers, LongSupplier nowNs) {
+    Logins.Clocks clocks =
+        new Logins.Clocks(
+            core.hooks().tokenClock(nowNs, TimeUnit.NANOSECONDS),
+            core.hooks().tokenClock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS));
+    Logins logins =
+        Logins.start(
+            config.auth(), tokenKeys, core.resources(), core.raft(), readers, clocks, core.fatal());
+    core.metrics()
+        .gauge("mooring_logins_waiting", "Logins that wait for a computation.", logins::waiting);
+    return logins;
   }
 
   /** Failures here are only logged: the caller needs to know why the start has failed. */

@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
+import io.mooring.auth.Logins;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;

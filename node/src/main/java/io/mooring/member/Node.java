@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import io.mooring.api.error.EtcdException;
 import io.mooring.auth.JwtKeys;
+import io.mooring.auth.Logins;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;

@@ -1,16 +1,11 @@
-package io.mooring.member;
+package io.mooring.auth;
 
-import io.mooring.auth.JwtKeys;
-import io.mooring.auth.JwtTokens;
-import io.mooring.auth.LoginPool;
-import io.mooring.auth.PasswordHasher;
-import io.mooring.auth.SimpleTokens;
-import io.mooring.auth.Tokens;
+import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
-import java.time.Instant;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +13,15 @@ import org.jspecify.annotations.Nullable;
  * What all client loops of a member share to log users in: passwords, tokens, and the threads that
  * compute for them.
  */
-final class Logins implements AutoCloseable {
+public final class Logins implements AutoCloseable {
+
+  /**
+   * The clocks by which tokens expire.
+   *
+   * @param nowNs monotonic, for simple tokens
+   * @param unixMs the time of day, for signed tokens
+   */
+  public record Clocks(LongSupplier nowNs, LongSupplier unixMs) {}
 
   private final LoginPool pool;
   private final PasswordHasher passwords;
@@ -37,7 +40,7 @@ final class Logins implements AutoCloseable {
    * @return null for simple tokens
    * @throws StartException names the file, and the rule that it breaks
    */
-  static @Nullable JwtKeys readKeys(NodeConfig.Auth settings) {
+  public static @Nullable JwtKeys readKeys(NodeConfig.Auth settings) {
     NodeConfig.Jwt jwt = settings.jwt();
     if (jwt == null) {
       return null;
@@ -53,38 +56,35 @@ final class Logins implements AutoCloseable {
    * Starts the threads.
    *
    * @param keys as {@link #readKeys} returned them
-   * @param nowNs a monotonic clock
    */
-  static Logins start(
-      MemberCore core, @Nullable JwtKeys keys, ReaderPool readers, LongSupplier nowNs) {
-    NodeConfig.Auth settings = core.config().auth();
+  public static Logins start(
+      NodeConfig.Auth settings,
+      @Nullable JwtKeys keys,
+      Resources resources,
+      Consensus consensus,
+      ReaderPool readers,
+      Clocks clocks,
+      FatalHandler fatal) {
     NodeConfig.Jwt jwt = settings.jwt();
-    LoginPool pool = LoginPool.of(core.resources(), core.fatal());
-    core.metrics()
-        .gauge("mooring_logins_waiting", "Logins that wait for a computation.", pool::waiting);
+    LoginPool pool = LoginPool.of(resources, fatal);
     return new Logins(
         pool,
         new PasswordHasher(pool, settings.bcryptCost()),
         jwt == null || keys == null
-            ? new SimpleTokens(
-                core.resources(),
-                core.raft(),
-                settings.tokenTtlNs(),
-                core.hooks().tokenClock(nowNs, TimeUnit.NANOSECONDS))
-            : new JwtTokens(
-                keys,
-                jwt.ttlNs(),
-                pool,
-                readers,
-                core.hooks()
-                    .tokenClock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS)));
+            ? new SimpleTokens(resources, consensus, settings.tokenTtlNs(), clocks.nowNs())
+            : new JwtTokens(keys, jwt.ttlNs(), pool, readers, clocks.unixMs()));
   }
 
-  PasswordHasher passwords() {
+  /** Logins that wait for a computation. */
+  public int waiting() {
+    return pool.waiting();
+  }
+
+  public PasswordHasher passwords() {
     return passwords;
   }
 
-  Tokens tokens() {
+  public Tokens tokens() {
     return tokens;
   }
 
