@@ -11,7 +11,6 @@ import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseVerticle;
-import io.mooring.member.listeners.InternalListeners;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
 import io.mooring.metrics.LeaseMetrics;
@@ -30,9 +29,9 @@ import io.mooring.net.grpc.LearnerGuard;
 import io.mooring.net.grpc.RequestBudget;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.net.http.ClientHandlers;
-import io.mooring.net.http.HttpRoutes;
+import io.mooring.net.http.HttpRouter;
 import io.mooring.net.http.PrometheusPage;
-import io.mooring.net.http.VersionPage;
+import io.mooring.net.http.StatusPages;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseReader;
@@ -73,6 +72,7 @@ import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.Router;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
@@ -180,31 +180,26 @@ final class ClientApi {
             routes(loop, readerOf(loop)),
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
+    return new ClientHandlers(grpc, new HttpRouter(vertx, router -> addRoutes(router, loop, grpc)));
+  }
+
+  private void addRoutes(Router router, VertxLoop loop, GrpcHandler grpc) {
     NodeConfig.Http http = core.config().http();
-    Handler<HttpServerRequest> pages = httpOf(loop, () -> true);
+    router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     if (http.gateway()) {
-      pages = new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled(), pages);
+      new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }
-    return new ClientHandlers(grpc, new BrowserGuard(http.origins(), http.hosts(), pages));
+    pagesOf(loop, () -> true).addTo(router);
   }
 
-  /** Builds the handler of the metrics URLs. Like etcd's, these have fewer pages. */
+  /** Builds the handler of the metrics URLs. */
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
-    HttpRoutes routes = httpOf(loop, core.loops().connections()::listening);
-    return request -> {
-      String path = request.path(); // null for a CONNECT of HTTP/2
-      if (VersionPage.PATH.equals(path) || HttpRoutes.DEBUG_VARS.equals(path)) {
-        InternalListeners.notFound(request);
-      } else {
-        routes.handle(request);
-      }
-    };
+    return new HttpRouter(
+        vertx, pagesOf(loop, core.loops().connections()::listening)::addMonitoringTo);
   }
 
-  /** Version, health, probes and metrics over HTTP/1.1. */
-  private HttpRoutes httpOf(VertxLoop loop, BooleanSupplier listening) {
-    return new HttpRoutes(
-        vertx,
+  private StatusPages pagesOf(VertxLoop loop, BooleanSupplier listening) {
+    return new StatusPages(
         member,
         new Probes(loop, member.memberId(), consensus, readerOf(loop), serviceStats, listening),
         new PrometheusPage(

@@ -8,10 +8,12 @@ import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.net.tls.CertificateUser;
-import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Serves etcd's API as JSON below {@code /v3/}, like etcd's own gateway. Calls take the same way as
  * those of gRPC clients, in the same process. One for each client loop.
  */
-public final class JsonGateway implements Handler<HttpServerRequest> {
+public final class JsonGateway {
 
   private static final Logger LOG = LoggerFactory.getLogger(JsonGateway.class);
 
@@ -41,32 +43,36 @@ public final class JsonGateway implements Handler<HttpServerRequest> {
 
   private final CallDispatcher calls;
   private final BooleanSupplier authEnabled;
-  private final Handler<HttpServerRequest> otherPages;
 
   /**
    * Creates the gateway of a loop.
    *
    * @param authEnabled whether calls need a user now; must not block
-   * @param otherPages handles requests outside {@code /v3/}
    */
-  public JsonGateway(
-      CallDispatcher calls, BooleanSupplier authEnabled, Handler<HttpServerRequest> otherPages) {
+  public JsonGateway(CallDispatcher calls, BooleanSupplier authEnabled) {
     this.calls = calls;
     this.authEnabled = authEnabled;
-    this.otherPages = otherPages;
   }
 
-  @Override
-  public void handle(HttpServerRequest request) {
-    String path = String.valueOf(request.path());
-    if (path.startsWith(OLD_PREFIX)) {
-      path = PREFIX + path.substring(OLD_PREFIX.length());
+  /** Adds the gateway's paths. Like etcd, it takes them as they are sent, without normalizing. */
+  public void addTo(Router router) {
+    for (String prefix : List.of(PREFIX, OLD_PREFIX)) {
+      router
+          .route(prefix + "*")
+          .useNormalizedPath(false)
+          .handler(context -> handle(context, prefix));
     }
-    if (!path.startsWith(PREFIX)) {
-      otherPages.handle(request);
+  }
+
+  private void handle(RoutingContext context, String prefix) {
+    HttpServerRequest request = context.request();
+    String path = request.path();
+    if (!path.startsWith(prefix)) {
+      context.next(); // the route also matches the prefix without its last slash
       return;
     }
-    Route route = GatewayRoutes.find(path);
+    Route route =
+        GatewayRoutes.find(prefix.equals(PREFIX) ? path : PREFIX + path.substring(prefix.length()));
     if (route == null) {
       refuse(request, 404, new TransportError(Code.NOT_FOUND, "Not Found"));
     } else {

@@ -7,6 +7,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.HostAndPort;
+import io.vertx.ext.web.RoutingContext;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,32 +29,34 @@ import org.slf4j.LoggerFactory;
  *       rebinding).
  * </ul>
  *
- * <p>Other programs send none of these headers and are not affected. One for each client loop.
+ * <p>Other programs send none of these headers and are not affected.
+ *
+ * <p>This is the first route of the {@link HttpRouter} of a client loop. The {@code CorsHandler} of
+ * vertx-web cannot take its place: it refuses every request from a site that is not listed, also a
+ * GET and the server's own pages, and answers a preflight with 204 or 403, where etcd says 200.
  */
-public final class BrowserGuard implements Handler<HttpServerRequest> {
+public final class BrowserGuard implements Handler<RoutingContext> {
 
   private static final Logger LOG = LoggerFactory.getLogger(BrowserGuard.class);
   private static final String ANY = "*";
 
   private final Set<String> origins;
   private final Set<String> hosts;
-  private final Handler<HttpServerRequest> next;
 
   /**
    * Creates the guard of a loop.
    *
    * @param origins web sites such as {@code https://console.example}, or {@code *} for all
    * @param hosts host names without ports, or {@code *} for all
-   * @param next handles the requests that pass
    */
-  public BrowserGuard(Set<String> origins, Set<String> hosts, Handler<HttpServerRequest> next) {
+  public BrowserGuard(Set<String> origins, Set<String> hosts) {
     this.origins = origins.stream().map(BrowserGuard::normal).collect(Collectors.toSet());
     this.hosts = hosts;
-    this.next = next;
   }
 
   @Override
-  public void handle(HttpServerRequest request) {
+  public void handle(RoutingContext context) {
+    HttpServerRequest request = context.request();
     String host = hostName(request);
     if (!request.isSSL() && !hosts.contains(ANY) && !hosts.contains(host)) {
       refuseHost(request, host);
@@ -69,7 +72,7 @@ public final class BrowserGuard implements Handler<HttpServerRequest> {
     } else if (!allowed && mayChange(request) && isFromOtherSite(request, origin)) {
       refuseOrigin(request, String.valueOf(origin));
     } else {
-      next.handle(request);
+      context.next();
     }
   }
 
@@ -142,7 +145,7 @@ public final class BrowserGuard implements Handler<HttpServerRequest> {
     request
         .response()
         .setStatusCode(403)
-        .putHeader(HttpHeaders.CONTENT_TYPE, HttpRoutes.JSON)
+        .putHeader(HttpHeaders.CONTENT_TYPE, StatusPages.JSON)
         .end(
             new JsonObject()
                 .put("code", 7)

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.eventloop.Loop;
-import io.mooring.net.http.HttpRoutes.Page;
+import io.mooring.net.http.StatusPages.Page;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * Renders all metrics as Prometheus text, or as OpenMetrics if the client accepts it. That takes
  * milliseconds, so it runs on another thread than the client loop. One for each client loop.
  */
-public final class PrometheusPage implements HttpRoutes.MetricsPage {
+public final class PrometheusPage implements StatusPages.MetricsPage {
 
   private static final String OPEN_METRICS = "application/openmetrics-text";
   private static final String BOUND_LABEL = "le=\"";

@@ -34,6 +34,6 @@ public final class VersionPage implements Handler<HttpServerRequest> {
 
   @Override
   public void handle(HttpServerRequest request) {
-    request.response().putHeader("Content-Type", HttpRoutes.JSON).end(body);
+    request.response().putHeader("Content-Type", StatusPages.JSON).end(body);
   }
 }

@@ -59,7 +59,7 @@ class LargeRequestsTest {
             2,
             (routes, loop) ->
                 routes.unary(PUT, PutRequest.parser(), (context, put) -> put(loop, put)),
-            (vertx, loop) -> request -> request.response().end(),
+            (router, loop) -> router.route().handler(context -> context.end()),
             budget,
             ClientConnections.Settings.DEFAULT);
   }

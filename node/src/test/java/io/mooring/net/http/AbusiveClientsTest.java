@@ -55,7 +55,7 @@ class AbusiveClientsTest {
         new WireFixture(
             1,
             (routes, loop) -> routes.unary(PUT, PutRequest.parser(), (context, put) -> put(put)),
-            (vertx, loop) -> request -> request.response().end(),
+            (router, loop) -> router.route().handler(context -> context.end()),
             new RequestBudget(WireFixture.MAX_MESSAGE_BYTES, 1 << 20, 10),
             new ClientConnections.Settings(100, MAX_STREAMS, 0, 0, 0));
   }

@@ -31,7 +31,13 @@ class BrowserGuardTest {
         vertx
             .createHttpServer()
             .requestHandler(
-                new BrowserGuard(origins, hosts, request -> request.response().end("passed")));
+                new HttpRouter(
+                    vertx,
+                    router ->
+                        router
+                            .route()
+                            .handler(new BrowserGuard(origins, hosts))
+                            .handler(context -> context.end("passed"))));
     port =
         server.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().join().actualPort();
   }

@@ -58,7 +58,7 @@ class KeepaliveTest {
                           replies.onClose(watchClosed::countDown);
                           return request -> watching.countDown();
                         }),
-            (vertx, loop) -> request -> request.response().end(),
+            (router, loop) -> router.route().handler(context -> context.end()),
             new RequestBudget(1_000, 1_000, 1),
             settings);
   }

@@ -54,8 +54,8 @@ import io.mooring.watch.WatchLimits;
 import io.mooring.watch.WatchResponses;
 import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.ext.web.Router;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -120,7 +120,7 @@ public final class MemberFixture implements AutoCloseable {
     this.tokens =
         new SimpleTokens(Resources.PROCESS, consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
     consensus.sendTokensTo(tokens::issued);
-    this.wire = new WireFixture(2, this::routes, this::http);
+    this.wire = new WireFixture(2, this::routes, this::pages);
   }
 
   private void routes(GrpcRoutes routes, Loop loop) {
@@ -204,13 +204,14 @@ public final class MemberFixture implements AutoCloseable {
     return hub;
   }
 
-  private HttpRoutes http(Vertx vertx, Loop loop) {
-    return new HttpRoutes(
-        vertx,
-        INFO,
-        new Probes(loop, INFO.memberId(), consensus, reader(loop), stats, () -> true),
-        accept -> Future.succeededFuture(new HttpRoutes.Page("text/plain", Buffer.buffer("m 1\n"))),
-        new DebugVariables(INFO.memberId(), consensus, peers));
+  private void pages(Router router, Loop loop) {
+    new StatusPages(
+            INFO,
+            new Probes(loop, INFO.memberId(), consensus, reader(loop), stats, () -> true),
+            accept ->
+                Future.succeededFuture(new StatusPages.Page("text/plain", Buffer.buffer("m 1\n"))),
+            new DebugVariables(INFO.memberId(), consensus, peers))
+        .addTo(router);
   }
 
   private RangeReader reader(Loop loop) {

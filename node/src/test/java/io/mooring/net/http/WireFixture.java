@@ -17,16 +17,14 @@ import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
 import io.mooring.net.grpc.RequestBudget;
 import io.mooring.net.tls.HandshakeLimit;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.transport.Transport;
+import io.vertx.ext.web.Router;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 
 /**
  * A listening server with routes that the test chooses, for gRPC and for the JSON gateway, and a
@@ -49,18 +47,16 @@ public final class WireFixture implements AutoCloseable {
   private volatile long leaderlessNs;
 
   public WireFixture(BiConsumer<GrpcRoutes, Loop> routesOf) throws Exception {
-    this(2, routesOf, (vertx, loop) -> request -> request.response().setStatusCode(404).end());
+    this(2, routesOf, (router, loop) -> {});
   }
 
   public WireFixture(
-      int loops,
-      BiConsumer<GrpcRoutes, Loop> routesOf,
-      BiFunction<Vertx, Loop, Handler<HttpServerRequest>> httpOf)
+      int loops, BiConsumer<GrpcRoutes, Loop> routesOf, BiConsumer<Router, Loop> pagesOf)
       throws Exception {
     this(
         loops,
         routesOf,
-        httpOf,
+        pagesOf,
         new RequestBudget(MAX_MESSAGE_BYTES, 64 << 20, 1_000),
         ClientConnections.Settings.DEFAULT);
   }
@@ -68,7 +64,7 @@ public final class WireFixture implements AutoCloseable {
   public WireFixture(
       int loops,
       BiConsumer<GrpcRoutes, Loop> routesOf,
-      BiFunction<Vertx, Loop, Handler<HttpServerRequest>> httpOf,
+      BiConsumer<Router, Loop> pagesOf,
       RequestBudget requests,
       ClientConnections.Settings settings)
       throws Exception {
@@ -94,7 +90,12 @@ public final class WireFixture implements AutoCloseable {
                           new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS));
                   return new ClientHandlers(
                       handler,
-                      new JsonGateway(handler.calls(), () -> false, httpOf.apply(vertx, loop)));
+                      new HttpRouter(
+                          vertx,
+                          router -> {
+                            new JsonGateway(handler.calls(), () -> false).addTo(router);
+                            pagesOf.accept(router, loop);
+                          }));
                 })
             .toCompletionStage()
             .toCompletableFuture()

@@ -43,7 +43,7 @@ class StreamRelayTest {
                     PutRequest.parser(),
                     (context, put) ->
                         Future.succeededFuture(ReplyBuffer.of(PutResponse.getDefaultInstance()))),
-            (vertx, loop) -> this::serve);
+            (router, loop) -> router.route().handler(context -> serve(context.request())));
     client = client(false);
   }
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** HTTP/1.1 requests, byte by byte over a socket, on the port that also serves gRPC. */
-class HttpRoutesTest {
+class StatusPagesTest {
 
   @TempDir private static Path directory;
   private static MemberFixture member;

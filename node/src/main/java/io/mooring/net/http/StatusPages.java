@@ -1,14 +1,11 @@
 package io.mooring.net.http;
 
-import io.mooring.net.vertx.VertxAdapters;
 import io.mooring.service.DebugVariables;
 import io.mooring.service.MemberInfo;
 import io.mooring.service.Probes;
 import io.mooring.service.Probes.Check;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
-import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -18,24 +15,23 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Handles HTTP/1.1 requests: version, health checks and metrics, with etcd's exact response bodies,
- * and a root page that lists them. As in etcd, only GET is allowed, not even HEAD. One for each
- * client loop.
+ * Version, health checks and metrics, with etcd's exact response bodies, and a root page that lists
+ * them. As in etcd, only GET is allowed, not even HEAD. One for each event loop.
  */
-public final class HttpRoutes implements Handler<HttpServerRequest> {
+public final class StatusPages {
 
   private static final String TEXT = "text/plain; charset=utf-8";
   static final String JSON = "application/json";
 
   /** The path of etcd's debug variables. */
-  public static final String DEBUG_VARS = "/debug/vars";
+  static final String DEBUG_VARS = "/debug/vars";
 
+  private final MemberInfo member;
   private final Probes probes;
   private final MetricsPage metrics;
-  private final Router router;
+  private final DebugVariables variables;
 
   /** Renders the metrics. */
   @FunctionalInterface
@@ -52,46 +48,35 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
   /** A rendered page. */
   public record Page(String contentType, Buffer body) {}
 
-  /** Creates the routes of a loop. */
-  public HttpRoutes(
-      Vertx vertx,
-      MemberInfo member,
-      Probes probes,
-      MetricsPage metrics,
-      DebugVariables variables) {
+  /** Creates the pages of a loop. */
+  public StatusPages(
+      MemberInfo member, Probes probes, MetricsPage metrics, DebugVariables variables) {
+    this.member = member;
     this.probes = probes;
     this.metrics = metrics;
-    this.router = Router.router(vertx);
-    RootPage root = new RootPage(member);
-    get("/", context -> rootPage(context, root));
+    this.variables = variables;
+  }
+
+  /** Adds all pages, as the client URLs have them. */
+  public void addTo(Router router) {
+    addMonitoringTo(router);
     VersionPage version = new VersionPage(member);
-    get(VersionPage.PATH, context -> respond(context, 200, JSON, version.body()));
-    get(DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
-    get("/health", this::health);
-    get("/metrics", this::metrics);
-    probe("/livez", false, Probes.LIVE);
-    probe("/readyz", true, Probes.READY);
-    router.route().handler(context -> respond(context, 404, TEXT, "404 page not found\n"));
+    get(router, VersionPage.PATH, context -> respond(context, 200, JSON, version.body()));
+    get(router, DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
   }
 
-  @Override
-  public void handle(HttpServerRequest request) {
-    if (isWellFormed(request.path())) {
-      // Load balancers often check /health without a Host header.
-      router.handle(VertxAdapters.withAnyHost(request));
-    } else {
-      request.response().setStatusCode(400).end(); // the router would log an error
-    }
+  /** Adds the pages of the metrics URLs. Like etcd's, these have fewer. */
+  public void addMonitoringTo(Router router) {
+    RootPage root = new RootPage(member);
+    get(router, "/", context -> rootPage(context, root));
+    get(router, "/health", this::health);
+    get(router, "/metrics", this::metrics);
+    probe(router, "/livez", false, Probes.LIVE);
+    probe(router, "/readyz", true, Probes.READY);
   }
 
-  private static boolean isWellFormed(@Nullable String path) {
-    try {
-      return path != null
-          && path.startsWith("/")
-          && QueryStringDecoder.decodeComponent(path) != null;
-    } catch (IllegalArgumentException badEscape) {
-      return false;
-    }
+  static void notFound(RoutingContext context) {
+    respond(context, 404, TEXT, "404 page not found\n");
   }
 
   /** Returns the values of a parameter; none if the query is malformed. */
@@ -103,7 +88,7 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
     }
   }
 
-  private void get(String path, Handler<RoutingContext> handler) {
+  private static void get(Router router, String path, Handler<RoutingContext> handler) {
     router
         .route(path)
         .handler(
@@ -129,10 +114,10 @@ public final class HttpRoutes implements Handler<HttpServerRequest> {
   }
 
   /** Adds a health check such as {@code /readyz}, and each of its parts on a path of its own. */
-  private void probe(String path, boolean readiness, List<Check> checks) {
-    get(path, context -> probe(context, readiness, checks));
+  private void probe(Router router, String path, boolean readiness, List<Check> checks) {
+    get(router, path, context -> probe(context, readiness, checks));
     for (Check check : checks) {
-      get(path + "/" + check.label(), context -> probe(context, readiness, List.of(check)));
+      get(router, path + "/" + check.label(), context -> probe(context, readiness, List.of(check)));
     }
   }
 
