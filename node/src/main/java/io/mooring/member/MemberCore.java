@@ -350,8 +350,7 @@ public final class MemberCore {
 
   /** The limits of a request, and the quota that it must fit into. */
   ServiceLimits limits() {
-    return new ServiceLimits(
-        config.limits().maxRequestBytes(), config.limits().maxTxnOps(), quota.bytes());
+    return new ServiceLimits(config.limits().maxRequestBytes(), config.limits().maxTxnOps());
   }
 
   /** Takes the metrics of every part of the member. */

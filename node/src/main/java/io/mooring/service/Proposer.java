@@ -35,18 +35,7 @@ public final class Proposer {
   private final ServiceLimits limits;
   private final ServiceStats stats;
   private final ReplyBudget budget;
-  private final @Nullable HeapGuard heap;
-
-  /** Creates a proposer of commands whose revisions are known to be small. */
-  public Proposer(
-      Consensus consensus,
-      AccessControl access,
-      HeaderWriter headers,
-      ServiceLimits limits,
-      ServiceStats stats,
-      ReplyBudget budget) {
-    this(consensus, access, headers, limits, stats, budget, null);
-  }
+  private final HeapGuard heap;
 
   /** Creates the proposer of a client loop; the budget and the stats are shared by all loops. */
   public Proposer(
@@ -56,7 +45,7 @@ public final class Proposer {
       ServiceLimits limits,
       ServiceStats stats,
       ReplyBudget budget,
-      @Nullable HeapGuard heap) {
+      HeapGuard heap) {
     this.heap = heap;
     this.consensus = consensus;
     this.access = access;
@@ -101,8 +90,7 @@ public final class Proposer {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    Future<Boolean> fits =
-        heap == null ? null : heap.check(context.loop(), consensus.view(), built);
+    Future<Boolean> fits = heap.check(context.loop(), consensus.view(), built);
     return fits == null ? begin(context, built) : fits.compose(yes -> begin(context, built));
   }
 

@@ -7,13 +7,12 @@ import io.mooring.base.Limits;
  *
  * @param maxRequestBytes the largest encoded write
  * @param maxTxnOps the operations in each of the three lists of a transaction
- * @param quotaBytes the live bytes that the store may hold; 0 for no quota
  */
-public record ServiceLimits(int maxRequestBytes, int maxTxnOps, long quotaBytes) {
+public record ServiceLimits(int maxRequestBytes, int maxTxnOps) {
 
-  /** etcd's defaults, without a quota. */
+  /** etcd's defaults. */
   public static final ServiceLimits DEFAULT =
-      new ServiceLimits(Limits.REQUEST_BYTES, Limits.TXN_OPERATIONS, 0);
+      new ServiceLimits(Limits.REQUEST_BYTES, Limits.TXN_OPERATIONS);
 
   /** Returns the largest gRPC message that a client may send. */
   public int maxMessageBytes() {

@@ -13,11 +13,14 @@ import org.jspecify.annotations.Nullable;
 /** The access control of members whose clients send no tokens. */
 public final class OpenAccess implements Tokens {
 
+  /** Fails if a client uses a token. */
+  public static final Tokens TOKENS = new OpenAccess();
+
   private OpenAccess() {}
 
   /** Returns the access control over a consensus. */
   public static AccessControl over(Consensus consensus, Loop loop) {
-    return new AccessControl(consensus, new OpenAccess(), new LeaseReader(loop, task -> false));
+    return new AccessControl(consensus, TOKENS, new LeaseReader(loop, task -> false));
   }
 
   @Override

@@ -309,9 +309,7 @@ class KvServiceTest {
   @Test
   void theQuotaRefusesAndRecovers() throws Exception {
     member.close();
-    member =
-        new MemberFixture(
-            directory.resolve("quota"), new ServiceLimits(1_572_864, 128, 10_000), 1 << 20);
+    member = new MemberFixture(directory.resolve("quota"), 10_000, 1 << 20);
     PutRequest large =
         PutRequest.newBuilder()
             .setKey(bytes("a"))
@@ -359,9 +357,7 @@ class KvServiceTest {
   @Test
   void aWriteThatFitsDoesNotClearTheAlarm() throws Exception {
     member.close();
-    member =
-        new MemberFixture(
-            directory.resolve("quota"), new ServiceLimits(1_572_864, 128, 10_000), 1 << 20);
+    member = new MemberFixture(directory.resolve("quota"), 10_000, 1 << 20);
     AlarmRequest.Builder own =
         AlarmRequest.newBuilder()
             .setAction(AlarmAction.ACTIVATE)
@@ -388,7 +384,7 @@ class KvServiceTest {
   @Covers("O6")
   void manyRangesInOneTransactionShareTheReplyBudget() throws Exception {
     member.close();
-    member = new MemberFixture(directory.resolve("budget"), ServiceLimits.DEFAULT, 1 << 20);
+    member = new MemberFixture(directory.resolve("budget"), 0, 1 << 20);
     for (int i = 0; i < 500; i++) {
       put(String.format("k%03d", i), "v".repeat(1_000));
     }
@@ -429,7 +425,7 @@ class KvServiceTest {
   @Covers("O6")
   void tooManyReplyBytesAreRefused() throws Exception {
     member.close();
-    member = new MemberFixture(directory.resolve("budget"), ServiceLimits.DEFAULT, 100_000);
+    member = new MemberFixture(directory.resolve("budget"), 0, 100_000);
     for (int i = 0; i < 200; i++) {
       put(String.format("k%03d", i), "v".repeat(1_000));
     }

@@ -71,7 +71,7 @@ class LeaseServiceTest {
 
   @Test
   void theKeysOfALeaseCountTowardsTheReplyBudget(@TempDir Path directory) throws Exception {
-    try (MemberFixture member = new MemberFixture(directory, ServiceLimits.DEFAULT, 100_000);
+    try (MemberFixture member = new MemberFixture(directory, 0, 100_000);
         RawClient client = new RawClient(member.wire.port())) {
       member.apply(Commands.grant(7, 60).toBuilder());
       member.consensus.leader(0x20);

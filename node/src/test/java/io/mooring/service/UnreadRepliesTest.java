@@ -47,7 +47,7 @@ class UnreadRepliesTest {
   @Test
   @Covers("O22")
   void unreadRepliesAreLimited(@TempDir Path directory) throws Exception {
-    try (MemberFixture member = new MemberFixture(directory, ServiceLimits.DEFAULT, BUDGET_BYTES)) {
+    try (MemberFixture member = new MemberFixture(directory, 0, BUDGET_BYTES)) {
       PutRequest put =
           PutRequest.newBuilder()
               .setKey(ByteString.copyFromUtf8("k"))

@@ -60,6 +60,7 @@ import io.mooring.service.KvService;
 import io.mooring.service.LeaseService;
 import io.mooring.service.LockService;
 import io.mooring.service.MaintenanceService;
+import io.mooring.service.ServiceFactory;
 import io.mooring.service.WatchService;
 import java.util.function.BiFunction;
 
@@ -68,8 +69,20 @@ public final class EtcdRoutes {
 
   private EtcdRoutes() {}
 
-  /** Adds the KV service. */
-  public static void kv(GrpcRoutes routes, KvService kv) {
+  /** Adds the RPCs of all services. */
+  public static void addAll(GrpcRoutes routes, ServiceFactory.Services services) {
+    kv(routes, services.kv());
+    watch(routes, services.watch());
+    lease(routes, services.lease());
+    lock(routes, services.lock());
+    election(routes, services.election());
+    maintenance(routes, services.maintenance());
+    cluster(routes, services.cluster());
+    auth(routes, services.auth());
+    health(routes, services.health());
+  }
+
+  private static void kv(GrpcRoutes routes, KvService kv) {
     routes
         .unary("/etcdserverpb.KV/Range", RangeRequest.parser(), kv::range)
         .serverStream("/etcdserverpb.KV/RangeStream", RangeRequest.parser(), kv::rangeStream)
@@ -79,13 +92,11 @@ public final class EtcdRoutes {
         .unary("/etcdserverpb.KV/Compact", CompactionRequest.parser(), kv::compact);
   }
 
-  /** Adds the Watch service. */
-  public static void watch(GrpcRoutes routes, WatchService watch) {
+  private static void watch(GrpcRoutes routes, WatchService watch) {
     routes.bidi("/etcdserverpb.Watch/Watch", WatchRequest.parser(), watch::watch);
   }
 
-  /** Adds the Lease service. */
-  public static void lease(GrpcRoutes routes, LeaseService lease) {
+  private static void lease(GrpcRoutes routes, LeaseService lease) {
     String service = "/etcdserverpb.Lease/";
     routes
         .unary(service + "LeaseGrant", LeaseGrantRequest.parser(), lease::grant)
@@ -95,8 +106,7 @@ public final class EtcdRoutes {
         .unary(service + "LeaseLeases", LeaseLeasesRequest.parser(), lease::leases);
   }
 
-  /** Adds the methods of the Maintenance service that are available. */
-  public static void maintenance(GrpcRoutes routes, MaintenanceService maintenance) {
+  private static void maintenance(GrpcRoutes routes, MaintenanceService maintenance) {
     routes
         .unary("/etcdserverpb.Maintenance/Status", StatusRequest.parser(), maintenance::status)
         .unary("/etcdserverpb.Maintenance/Alarm", AlarmRequest.parser(), maintenance::alarm)
@@ -118,8 +128,7 @@ public final class EtcdRoutes {
             maintenance::moveLeader);
   }
 
-  /** Adds the Cluster service. */
-  public static void cluster(GrpcRoutes routes, ClusterService cluster) {
+  private static void cluster(GrpcRoutes routes, ClusterService cluster) {
     String service = "/etcdserverpb.Cluster/";
     routes
         .unary(service + "MemberAdd", MemberAddRequest.parser(), cluster::memberAdd)
@@ -129,8 +138,7 @@ public final class EtcdRoutes {
         .unary(service + "MemberPromote", MemberPromoteRequest.parser(), cluster::memberPromote);
   }
 
-  /** Adds the Auth service. */
-  public static void auth(GrpcRoutes routes, AuthService auth) {
+  private static void auth(GrpcRoutes routes, AuthService auth) {
     String service = "/etcdserverpb.Auth/";
     routes
         .unary(service + "Authenticate", AuthenticateRequest.parser(), auth::authenticate)
@@ -206,15 +214,13 @@ public final class EtcdRoutes {
             auth.propose(context, toCommand.apply(AuthCommand.newBuilder(), request)));
   }
 
-  /** Adds the Lock service. */
-  public static void lock(GrpcRoutes routes, LockService lock) {
+  private static void lock(GrpcRoutes routes, LockService lock) {
     routes
         .waiting("/v3lockpb.Lock/Lock", LockRequest.parser(), lock::lock)
         .unary("/v3lockpb.Lock/Unlock", UnlockRequest.parser(), lock::unlock);
   }
 
-  /** Adds the Election service. */
-  public static void election(GrpcRoutes routes, ElectionService election) {
+  private static void election(GrpcRoutes routes, ElectionService election) {
     String service = "/v3electionpb.Election/";
     routes
         .waiting(service + "Campaign", CampaignRequest.parser(), election::campaign)
@@ -224,8 +230,7 @@ public final class EtcdRoutes {
         .unary(service + "Resign", ResignRequest.parser(), election::resign);
   }
 
-  /** Adds the standard gRPC health service. */
-  public static void health(GrpcRoutes routes, HealthService health) {
+  private static void health(GrpcRoutes routes, HealthService health) {
     routes
         .unary("/grpc.health.v1.Health/Check", HealthCheckRequest.parser(), health::check)
         .endlessStream("/grpc.health.v1.Health/Watch", HealthCheckRequest.parser(), health::watch)

@@ -42,30 +42,28 @@ import io.mooring.raft.core.Message;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
 import io.mooring.raft.core.SnapshotMetadata;
-import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseKeysReader;
-import io.mooring.read.LeaseReader;
-import io.mooring.read.RangeReader;
 import io.mooring.read.ReplyBudget;
+import io.mooring.read.RevisionLimit;
 import io.mooring.read.SpaceQuota;
-import io.mooring.service.AccessControl;
 import io.mooring.service.KvService;
 import io.mooring.service.LeaderClient;
 import io.mooring.service.LeaderRouter;
-import io.mooring.service.LeaseClient;
 import io.mooring.service.LeaseService;
+import io.mooring.service.MemberInfo;
 import io.mooring.service.Proposer;
-import io.mooring.service.QuotaGuard;
+import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.ServiceStats;
 import io.mooring.service.SlowRequests;
+import io.mooring.service.WatchService;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.OpenAccess;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.snapshot.SnapshotService;
+import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
-import io.mooring.watch.WatchResponses;
 import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -74,12 +72,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process of a member. It connects the real components as the {@code server} package does,
+ * One process of a member. It connects the real components as the {@code member} package does,
  * except that the network is simulated and that {@link ReferenceStore} checks the outcomes of
  * entries.
  */
@@ -117,6 +114,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   Proposer proposer;
   KvService kv;
   LeaseService lease;
+  private ServiceFactory services;
   private CorruptionCheck corruption;
   private PinExpiry pinExpiry;
 
@@ -247,34 +245,44 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
 
   /** Creates the services that answer clients. */
   private void serve() {
-    HeaderWriter headers = new HeaderWriter(CLUSTER, member.id, () -> raft.status().term());
-    // Faults make thousands of requests slow, and the log of tests has no limit.
-    ServiceStats stats = new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE));
-    ServiceLimits limits = ServiceLimits.DEFAULT;
-    AccessControl access = OpenAccess.over(raft, clientLoop);
-    proposer = new Proposer(raft, access, headers, limits, stats, budget);
-    RangeReader reader =
-        new RangeReader(clientLoop, this::offerRead, budget, headers, raft::view, pins);
-    QuotaGuard quota = new QuotaGuard(SpaceQuota.NONE, log.meter()::lacksSpace, raft, member.id);
-    kv = new KvService(access, proposer, quota, reader, limits, stats);
     LeaseTiming timing =
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
             .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
             .build();
     leases = new LeaseExpiry(backgroundLoop, raft, member.id, timing, apply.meter()::expiryNs);
     enableGuard();
-    LeaderRouter router = new LeaderRouter(raft, new OtherLeader(), member.id, Settings.SECOND);
-    lease =
-        new LeaseService(
-            raft,
-            access,
-            proposer,
-            quota,
-            new LeaseClient(clientLoop, router, leases),
-            new LeaseReader(clientLoop, this::offerRead),
-            new LeaseService.Grants(2, new Random(member.random.nextLong())));
+    services =
+        new ServiceFactory(
+            new ServiceFactory.Settings(
+                info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
+            new ServiceFactory.Cluster(raft, raft, new OtherLeader(), leases),
+            new ServiceFactory.Store(
+                apply::view,
+                apply::addEventSink,
+                pins,
+                this::offerRead,
+                SpaceQuota.NONE,
+                log.meter()::lacksSpace),
+            new ServiceFactory.Memory(
+                budget,
+                new RevisionLimit(Long.MAX_VALUE, this::offerRead),
+                watchLimits(),
+                WatchService.Bounds.of(Resources.PROCESS, Settings.SECOND),
+                ResponseMemory.ofHeap(Resources.PROCESS)),
+            OpenAccess.TOKENS,
+            // Faults make thousands of requests slow, and the log of tests has no limit.
+            new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)));
+    ServiceFactory.Core core = services.core(clientLoop);
+    proposer = core.proposer();
+    kv = core.kv();
+    lease = core.lease();
     corruption = new CorruptionCheck(backgroundLoop, raft, member.id);
     pinExpiry = new PinExpiry(backgroundLoop, pins);
+  }
+
+  /** No simulated client asks for the versions. */
+  private MemberInfo info() {
+    return new MemberInfo(CLUSTER, member.id, "", "", "", member.engine.name());
   }
 
   /** Sets the expiry guard so that the few leases of {@link Registry} begin a hold. */
@@ -311,16 +319,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   private void begin(View view) {
     world.trace.note("member %d serves, applied %d", member.id, view.appliedIndex());
     serving = true;
-    hub =
-        new WatchHub(
-            clientLoop,
-            apply::view,
-            this::offerRead,
-            pins,
-            new WatchResponses(CLUSTER, member.id, () -> raft.status().term()),
-            watchLimits());
-    apply.addEventSink(hub);
-    hub.start();
+    hub = services.startHub(clientLoop);
     apply.addLeaseSink(leases);
     leases.start();
     corruption.start();
@@ -477,7 +476,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     ReferenceStore.that(snapshots == 0, "S14 engine snapshots left at " + who);
   }
 
-  /** Stops the process in the same order as the {@code server} package. */
+  /** Stops the process in the same order as the {@code member} package. */
   Future<Void> stop(Loop caller) {
     stopping = true;
     leases.stop();
@@ -540,7 +539,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     return loop;
   }
 
-  /** Sends requests to a leader on another member, as the {@code server} package does. */
+  /** Sends requests to a leader on another member, as the {@code member} package does. */
   private final class OtherLeader implements LeaderClient {
     @Override
     public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {

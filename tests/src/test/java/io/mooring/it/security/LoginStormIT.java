@@ -16,10 +16,12 @@ import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseReader;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.read.RevisionLimit;
 import io.mooring.service.AccessControl;
 import io.mooring.service.AuthService;
 import io.mooring.service.CallContext;
 import io.mooring.service.Credentials;
+import io.mooring.service.HeapGuard;
 import io.mooring.service.Proposer;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.ServiceStats;
@@ -27,6 +29,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -125,7 +128,8 @@ class LoginStormIT {
             new HeaderWriter(1, 1, () -> 1),
             ServiceLimits.DEFAULT,
             new ServiceStats(),
-            ReplyBudget.ofHeap(Resources.PROCESS));
+            ReplyBudget.ofHeap(Resources.PROCESS),
+            new HeapGuard(RevisionLimit.ofHeap(Resources.PROCESS, task -> false), new Random(1)));
     return new AuthService(accounts.consensus, access, proposer, passwords, tokens);
   }
 }

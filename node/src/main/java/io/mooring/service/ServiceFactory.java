@@ -1,0 +1,242 @@
+package io.mooring.service;
+
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.apply.EventSink;
+import io.mooring.auth.PasswordHasher;
+import io.mooring.auth.Tokens;
+import io.mooring.backup.StoreScans;
+import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.machine.View;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.Leadership;
+import io.mooring.raft.MemberLinks;
+import io.mooring.read.HeaderWriter;
+import io.mooring.read.LeaseReader;
+import io.mooring.read.RangeReader;
+import io.mooring.read.ReaderPool;
+import io.mooring.read.ReplyBudget;
+import io.mooring.read.RevisionLimit;
+import io.mooring.read.SpaceQuota;
+import io.mooring.read.StoreCapacity;
+import io.mooring.watch.ResponseMemory;
+import io.mooring.watch.WatchHub;
+import io.mooring.watch.WatchLimits;
+import io.mooring.watch.WatchResponses;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Wires the services of a member, for the real one, the simulator and the tests alike. Every client
+ * loop has services of its own; the factory holds what all loops share. Any thread.
+ */
+public final class ServiceFactory {
+
+  /**
+   * What the flags decide.
+   *
+   * @param minTtlSeconds see {@link LeaseService#minTtlSeconds}
+   * @param seeds gives each loop the seed of its lease ids
+   */
+  public record Settings(
+      MemberInfo member,
+      ServiceLimits limits,
+      long electionTimeoutNs,
+      long minTtlSeconds,
+      LongSupplier seeds) {}
+
+  /**
+   * The ways to the other members.
+   *
+   * @param consensus for reads and for the member's own proposals
+   * @param writes for the writes of clients: the consensus, or a {@link DeleteGuard} over it
+   * @param leader reaches a leader on another member
+   * @param leases the time of leases, while this member leads
+   */
+  public record Cluster(
+      Consensus consensus, Consensus writes, LeaderClient leader, LeaseExpiry leases) {}
+
+  /**
+   * The state of this member.
+   *
+   * @param applied the newest view of the apply thread, which may be ahead of that of consensus
+   * @param subscribe adds a receiver of the events that follow that view
+   * @param diskFull whether a disk has no space for further data
+   */
+  public record Store(
+      Supplier<View> applied,
+      Consumer<EventSink> subscribe,
+      PinRegistry pins,
+      ReaderPool readers,
+      SpaceQuota quota,
+      BooleanSupplier diskFull) {}
+
+  /** The limits on what clients may keep on the heap, for all loops together. */
+  public record Memory(
+      ReplyBudget replies,
+      RevisionLimit revisions,
+      WatchLimits watchers,
+      WatchService.Bounds watchStreams,
+      ResponseMemory watchResponses) {}
+
+  /**
+   * What only the services Maintenance, Cluster and Auth need.
+   *
+   * @param unixSeconds the time from which the id of a new member follows
+   */
+  public record Administration(
+      StoreCapacity capacity,
+      StoreScans scans,
+      Leadership leadership,
+      MemberLinks links,
+      ReconfigCheck.Rules reconfigRules,
+      PasswordHasher passwords,
+      LongSupplier unixSeconds) {}
+
+  /** The services for keys and leases of one loop, and the parts that the others share. */
+  public record Core(AccessControl access, Proposer proposer, KvService kv, LeaseService lease) {}
+
+  /** All services of one loop. */
+  public record Services(
+      KvService kv,
+      WatchService watch,
+      LeaseService lease,
+      LockService lock,
+      ElectionService election,
+      MaintenanceService maintenance,
+      ClusterService cluster,
+      AuthService auth,
+      HealthService health) {}
+
+  private final Settings settings;
+  private final MemberInfo member;
+  private final Cluster cluster;
+  private final Consensus consensus;
+  private final Store store;
+  private final Memory memory;
+  private final Tokens tokens;
+  private final ServiceStats stats;
+  private final HeaderWriter headers;
+  private final LeaderRouter leaderRouter;
+
+  /** Creates the factory of a member. */
+  public ServiceFactory(
+      Settings settings,
+      Cluster cluster,
+      Store store,
+      Memory memory,
+      Tokens tokens,
+      ServiceStats stats) {
+    this.settings = settings;
+    this.member = settings.member();
+    this.cluster = cluster;
+    this.consensus = cluster.consensus();
+    this.store = store;
+    this.memory = memory;
+    this.tokens = tokens;
+    this.stats = stats;
+    this.headers = new HeaderWriter(member.clusterId(), member.memberId(), this::term);
+    this.leaderRouter =
+        new LeaderRouter(
+            consensus, cluster.leader(), member.memberId(), settings.electionTimeoutNs());
+  }
+
+  /** Creates all services of the loop of a hub. */
+  public Services services(WatchHub hub, Administration administration) {
+    Core core = core(hub.loop());
+    AccessControl access = core.access();
+    Proposer proposer = core.proposer();
+    LocalClient client = new LocalClient(consensus, access, core.kv(), core.lease(), hub);
+    KeyQueue queue = new KeyQueue(client, consensus);
+    return new Services(
+        core.kv(),
+        new WatchService(consensus, access, hub, memory.watchStreams(), memory.watchResponses()),
+        core.lease(),
+        new LockService(client, queue, proposer),
+        new ElectionService(consensus, client, queue, proposer, settings.electionTimeoutNs()),
+        new MaintenanceService(
+            consensus,
+            access,
+            proposer,
+            member,
+            administration.capacity(),
+            administration.leadership(),
+            administration.scans()),
+        clusterService(core, administration),
+        new AuthService(consensus, access, proposer, administration.passwords(), tokens),
+        new HealthService());
+  }
+
+  /** Creates the services for keys and leases of a loop. */
+  public Core core(Loop loop) {
+    long seed = settings.seeds().getAsLong();
+    LeaseReader leases = new LeaseReader(loop, store.readers());
+    AccessControl access = new AccessControl(consensus, tokens, leases);
+    HeapGuard heap = new HeapGuard(memory.revisions(), new Random(~seed));
+    Proposer proposer =
+        new Proposer(
+            cluster.writes(), access, headers, settings.limits(), stats, memory.replies(), heap);
+    QuotaGuard quota =
+        new QuotaGuard(store.quota(), store.diskFull(), consensus, member.memberId());
+    return new Core(
+        access,
+        proposer,
+        new KvService(access, proposer, quota, reader(loop), settings.limits(), stats),
+        new LeaseService(
+            consensus,
+            access,
+            proposer,
+            quota,
+            new LeaseClient(loop, leaderRouter, cluster.leases()),
+            leases,
+            new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))));
+  }
+
+  /** Creates the service Cluster alone. */
+  public ClusterService clusterService(Core core, Administration administration) {
+    return new ClusterService(
+        core.access(),
+        core.proposer(),
+        new ReconfigCheck(
+            administration.reconfigRules(), member.memberId(), consensus, administration.links()),
+        leaderRouter,
+        stats,
+        administration.unixSeconds());
+  }
+
+  /** Creates the watch hub of a loop, which gets all events from now on. */
+  public WatchHub startHub(Loop loop) {
+    WatchHub hub =
+        new WatchHub(
+            loop,
+            store.applied(),
+            store.readers(),
+            store.pins(),
+            new WatchResponses(member.clusterId(), member.memberId(), this::term),
+            memory.watchers());
+    store.subscribe().accept(hub);
+    hub.start();
+    return hub;
+  }
+
+  /**
+   * Creates the health checks of a loop.
+   *
+   * @param listening whether the client URLs accept connections
+   */
+  public Probes probes(Loop loop, BooleanSupplier listening) {
+    return new Probes(loop, member.memberId(), consensus, reader(loop), stats, listening);
+  }
+
+  private RangeReader reader(Loop loop) {
+    return new RangeReader(
+        loop, store.readers(), memory.replies(), headers, consensus::view, store.pins());
+  }
+
+  private long term() {
+    return consensus.status().term();
+  }
+}
