@@ -28,6 +28,7 @@
     <module>sim</module>
     <module>bench</module>
     <module>cli</module>
+    <module>testkit</module>
     <module>tests</module>
   </modules>
 
@@ -199,6 +200,11 @@
       </dependency>
       <dependency>
         <groupId>io.mooring</groupId>
+        <artifactId>mooring-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
         <artifactId>mooring-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -349,6 +355,11 @@
               <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
             </compilerArgs>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -1,0 +1,97 @@
+package io.mooring.testkit;
+
+import java.util.Optional;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.platform.commons.support.AnnotationSupport;
+
+/**
+ * Stands behind {@link MooringTest}. JUnit makes one instance for a class and all that is nested in
+ * it, so each call goes to the {@link MooringExtension} of the nearest annotation.
+ */
+final class AnnotationExtension
+    implements BeforeAllCallback,
+        BeforeEachCallback,
+        AfterEachCallback,
+        AfterAllCallback,
+        ParameterResolver {
+
+  private static final ExtensionContext.Namespace NAMESPACE =
+      ExtensionContext.Namespace.create(AnnotationExtension.class);
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    nearest(context).beforeAll(context);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    nearest(context).beforeEach(context);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    nearest(context).afterEach(context);
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    nearest(context).afterAll(context);
+  }
+
+  @Override
+  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+    return parameter.getParameter().getType() == MooringCluster.class;
+  }
+
+  @Override
+  public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    return nearest(context).cluster();
+  }
+
+  private synchronized MooringExtension nearest(ExtensionContext context) {
+    Optional<MooringTest> annotation =
+        AnnotationSupport.findAnnotation(context.getElement(), MooringTest.class);
+    if (annotation.isEmpty()) {
+      return nearest(
+          context
+              .getParent()
+              .orElseThrow(() -> new ExtensionConfigurationException("found no @MooringTest")));
+    }
+    // A store also finds the values of its parents, so the key must tell the contexts apart.
+    ExtensionContext.Store store = context.getStore(NAMESPACE);
+    MooringExtension extension = store.get(context.getUniqueId(), MooringExtension.class);
+    if (extension == null) {
+      extension = extensionFor(annotation.get());
+      store.put(context.getUniqueId(), extension);
+    }
+    return extension;
+  }
+
+  private static MooringExtension extensionFor(MooringTest test) {
+    MooringCluster.Builder builder =
+        MooringCluster.builder().members(test.members()).engine(test.engine());
+    for (String flag : test.flags()) {
+      int equals = flag.indexOf('=');
+      if (equals < 0) {
+        throw new ExtensionConfigurationException(
+            "@MooringTest: the flag '" + flag + "' is not of the form name=value");
+      }
+      builder.flag(flag.substring(0, equals), flag.substring(equals + 1));
+    }
+    if (test.tls()) {
+      builder.tls();
+    }
+    if (test.childProcess()) {
+      builder.childProcess();
+    }
+    MooringExtension extension = MooringExtension.of(builder);
+    return test.reset() ? extension : extension.withoutReset();
+  }
+}

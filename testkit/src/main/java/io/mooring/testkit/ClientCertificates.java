@@ -1,0 +1,67 @@
+package io.mooring.testkit;
+
+import io.mooring.testkit.internal.bridge.ClientCredentials;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/**
+ * What a client needs for a cluster with TLS: the CA that has signed the members' certificate, and
+ * a client certificate with its key. The files are deleted with the cluster. Immutable.
+ */
+public final class ClientCertificates {
+
+  /** A key store demands one, although this one never leaves the heap. */
+  private static final String STORE_PASSWORD = "mooring";
+
+  private final ClientCredentials credentials;
+
+  ClientCertificates(ClientCredentials credentials) {
+    this.credentials = credentials;
+  }
+
+  /** Returns the PEM file of the CA's certificate. */
+  public Path caFile() {
+    return Path.of(credentials.caFile());
+  }
+
+  /** Returns the PEM file of the client's certificate. */
+  public Path certificateFile() {
+    return Path.of(credentials.certificateFile());
+  }
+
+  /** Returns the PEM file of the client's private key: PKCS #8, without a password. */
+  public Path keyFile() {
+    return Path.of(credentials.keyFile());
+  }
+
+  /** Returns a new context that trusts the CA alone and presents the client's certificate. */
+  public SSLContext sslContext() {
+    try {
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      store.setCertificateEntry("ca", credentials.ca());
+      TrustManagerFactory trust =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(store);
+
+      char[] password = STORE_PASSWORD.toCharArray();
+      Certificate[] chain = {credentials.certificate()};
+      store.setKeyEntry("client", credentials.key(), password, chain);
+      KeyManagerFactory keys =
+          KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+      keys.init(store, password);
+
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalStateException("this JVM cannot make a TLS context: " + e.getMessage(), e);
+    }
+  }
+}

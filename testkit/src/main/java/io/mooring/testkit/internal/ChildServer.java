@@ -1,0 +1,114 @@
+package io.mooring.testkit.internal;
+
+import io.mooring.testkit.internal.ChildProtocol.Call;
+import io.mooring.testkit.internal.ChildProtocol.Failure;
+import io.mooring.testkit.internal.ChildProtocol.Reply;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.URISyntaxException;
+import java.nio.charset.Charset;
+import java.nio.file.FileSystemNotFoundException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.CodeSource;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a driver, and so all members of its cluster, in a child JVM: see {@link ChildMain}. */
+final class ChildServer implements Server {
+
+  /** The start counts for more than the peak speed. Options of the user come later, and win. */
+  private static final List<String> DEFAULT_OPTIONS =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError");
+
+  /** These would bring the test's agents and debugger port into the child. */
+  private static final List<String> OPTION_VARIABLES =
+      List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+
+  private static final int MAX_OUTPUT_CHARS = 16 << 10;
+
+  private final Path errors;
+  private final Process process;
+  private final ChildProtocol child;
+  private final StringBuilder output = new StringBuilder();
+
+  /**
+   * Starts the JVM.
+   *
+   * @param directory that of the cluster; it takes the temporary files of the child, too
+   */
+  ChildServer(Path serverJar, Path directory, List<String> jvmOptions) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(DEFAULT_OPTIONS);
+    command.add("-Djava.io.tmpdir=" + directory);
+    command.addAll(jvmOptions);
+    command.addAll(List.of("-cp", kitLocation(), ChildMain.class.getName(), serverJar.toString()));
+    errors = directory.resolve("stderr");
+    ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors.toFile());
+    OPTION_VARIABLES.forEach(builder.environment()::remove);
+    try {
+      process = builder.start();
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot start the child JVM: " + e.getMessage(), e);
+    }
+    child = new ChildProtocol(process.getInputStream(), process.getOutputStream(), this::keep);
+  }
+
+  @Override
+  public @Nullable Object call(Method method, Object[] arguments) {
+    Reply reply = exchange(new Call(method.getName(), List.of(arguments)));
+    Failure failure = reply.failure();
+    if (failure == null) {
+      return reply.value();
+    }
+    throw failure.badArgument()
+        ? new IllegalArgumentException(failure.message())
+        : new IllegalStateException(failure.message());
+  }
+
+  /** The child has nothing to save, and its files are deleted next. */
+  @Override
+  public void release() {
+    process.destroyForcibly().onExit().join();
+  }
+
+  private Reply exchange(Call call) {
+    try {
+      try {
+        child.send(call);
+      } catch (IOException e) {
+        // The child has exited; what it printed last says why.
+      }
+      Reply reply = child.receive(Reply.class);
+      if (reply != null) {
+        return reply;
+      }
+      int status = process.onExit().join().exitValue();
+      keep(new String(Files.readAllBytes(errors), Charset.defaultCharset()));
+      throw new IllegalStateException(
+          "the child JVM has exited with status " + status + "\n" + output.toString().strip());
+    } catch (IOException e) {
+      throw new IllegalStateException("the connection to the child JVM has failed: " + e, e);
+    }
+  }
+
+  private void keep(String text) {
+    output.append(text).append('\n');
+    output.delete(0, Math.max(0, output.length() - MAX_OUTPUT_CHARS));
+  }
+
+  private static String kitLocation() {
+    CodeSource source = ChildMain.class.getProtectionDomain().getCodeSource();
+    String problem = "a child process needs the test kit as a file on the class path";
+    if (source == null || source.getLocation() == null) {
+      throw new IllegalStateException(problem);
+    }
+    try {
+      return Path.of(source.getLocation().toURI()).toFile().getPath();
+    } catch (URISyntaxException | FileSystemNotFoundException | UnsupportedOperationException e) {
+      throw new IllegalStateException(problem + ", not at " + source.getLocation(), e);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package io.mooring.testkit.internal;
+
+import io.mooring.testkit.internal.bridge.ClusterControl;
+import io.mooring.testkit.internal.bridge.ClusterSpec;
+import io.mooring.testkit.internal.bridge.LogLine;
+import io.mooring.testkit.internal.bridge.MemberIdentity;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The test's end of one cluster. It owns the cluster's directory and its {@link Server}, lets one
+ * call through at a time, and keeps the logs once the cluster is closed. Any thread.
+ */
+public final class ClusterHandle {
+
+  private final Path directory;
+  private final Server server;
+  private final ClusterControl control;
+  private List<MemberIdentity> members = List.of();
+
+  /** Null until the cluster is closed. */
+  private @Nullable List<LogLine> finalLogs;
+
+  /** The lines up to this time were printed for a failed test. */
+  private Instant shownUntil = Instant.MIN;
+
+  private ClusterHandle(Path directory, Server server) {
+    this.directory = directory;
+    this.server = server;
+    this.control =
+        (ClusterControl)
+            Proxy.newProxyInstance(
+                ClusterControl.class.getClassLoader(),
+                new Class<?>[] {ClusterControl.class},
+                (proxy, method, arguments) -> call(method, arguments));
+  }
+
+  /**
+   * Starts a cluster. After a failure nothing is left of it.
+   *
+   * @param spec gets the directory of the cluster
+   * @param childOptions those of the child JVM; null to run the members in this one
+   */
+  public static ClusterHandle start(
+      Function<Path, ClusterSpec> spec, @Nullable List<String> childOptions) {
+    Workspace workspace = Workspace.get();
+    Path directory = workspace.newClusterDirectory();
+    ClusterHandle handle = null;
+    try {
+      Server server =
+          childOptions == null
+              ? new IsolatedServer(workspace.serverJar())
+              : new ChildServer(workspace.serverJar(), directory, childOptions);
+      handle = new ClusterHandle(directory, server);
+      handle.members = handle.control.start(spec.apply(directory));
+    } catch (RuntimeException e) {
+      if (handle == null) {
+        Workspace.delete(directory);
+        throw e;
+      }
+      throw handle.abandon(e);
+    }
+    FailureLogs.opened(handle);
+    return handle;
+  }
+
+  /** Closes a cluster that could not start, and returns the exception to throw. */
+  private RuntimeException abandon(RuntimeException failure) {
+    try {
+      close();
+    } catch (RuntimeException e) {
+      failure.addSuppressed(e);
+    }
+    String logs = logs(line -> true);
+    return failure instanceof IllegalArgumentException || logs.isEmpty()
+        ? failure
+        : new IllegalStateException(failure.getMessage() + "\n" + logs, failure);
+  }
+
+  public ClusterControl control() {
+    return control;
+  }
+
+  public List<MemberIdentity> members() {
+    return members;
+  }
+
+  /** Returns the lines that pass a filter, as text. */
+  public synchronized String logs(Predicate<LogLine> filter) {
+    List<LogLine> lines = finalLogs != null ? finalLogs : control.logs();
+    return lines.stream().filter(filter).map(LogLine::text).collect(Collectors.joining());
+  }
+
+  /** Returns the lines since a time, less those that an earlier call has returned. */
+  synchronized String unshownLogs(Instant since) {
+    Instant from = since.isAfter(shownUntil) ? since : shownUntil;
+    shownUntil = Instant.now();
+    return logs(line -> !line.time().isBefore(from));
+  }
+
+  /** A second call has no effect. */
+  public synchronized void close() {
+    if (finalLogs != null) {
+      return;
+    }
+    List<LogLine> last = List.of();
+    try {
+      last = control.close();
+    } finally {
+      finalLogs = last;
+      server.release();
+      Workspace.delete(directory);
+      FailureLogs.closed(this);
+    }
+  }
+
+  private synchronized @Nullable Object call(Method method, Object @Nullable [] arguments) {
+    if (finalLogs != null) {
+      throw new IllegalStateException("the cluster is closed");
+    }
+    return server.call(method, arguments == null ? new Object[0] : arguments);
+  }
+}

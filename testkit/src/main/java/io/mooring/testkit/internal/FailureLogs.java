@@ -1,0 +1,93 @@
+package io.mooring.testkit.internal;
+
+import io.mooring.testkit.internal.bridge.MemberIdentity;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * Prints, if a test fails, what the members logged while it ran. That covers every cluster that was
+ * open in that time, also one that the test has started and closed itself. Any thread.
+ */
+public final class FailureLogs {
+
+  /** A test may start hundreds of clusters in turn; its failure concerns the last ones. */
+  private static final int MAX_CLOSED = 3;
+
+  /** Guards both sets, and {@link #closed} of each instance. */
+  private static final Object LOCK = new Object();
+
+  private static final Set<ClusterHandle> OPEN = new LinkedHashSet<>();
+  private static final Set<FailureLogs> RECORDING = new HashSet<>();
+
+  private final Instant begin = Instant.now();
+  private final Deque<ClusterHandle> closed = new ArrayDeque<>();
+
+  private FailureLogs() {}
+
+  /** Marks the begin of a test. {@link #end} must follow. */
+  public static FailureLogs record() {
+    FailureLogs logs = new FailureLogs();
+    synchronized (LOCK) {
+      RECORDING.add(logs);
+    }
+    return logs;
+  }
+
+  static void opened(ClusterHandle cluster) {
+    synchronized (LOCK) {
+      OPEN.add(cluster);
+    }
+  }
+
+  static void closed(ClusterHandle cluster) {
+    synchronized (LOCK) {
+      if (!OPEN.remove(cluster)) {
+        return; // it never started, and its exception has the logs
+      }
+      for (FailureLogs logs : RECORDING) {
+        logs.closed.addLast(cluster);
+        if (logs.closed.size() > MAX_CLOSED) {
+          logs.closed.removeFirst();
+        }
+      }
+    }
+  }
+
+  /**
+   * Marks the end of the test.
+   *
+   * @param thrown by the test; null if it has passed
+   */
+  public void end(String test, @Nullable Throwable thrown) {
+    List<ClusterHandle> clusters = new ArrayList<>();
+    synchronized (LOCK) {
+      RECORDING.remove(this);
+      clusters.addAll(closed);
+      clusters.addAll(OPEN);
+    }
+    if (thrown != null && !(thrown instanceof TestAbortedException)) {
+      clusters.forEach(cluster -> print(test, cluster));
+    }
+  }
+
+  private void print(String test, ClusterHandle cluster) {
+    String logs;
+    try {
+      logs = cluster.unshownLogs(begin);
+    } catch (IllegalStateException e) {
+      logs = e.getMessage() + System.lineSeparator();
+    }
+    if (!logs.isEmpty()) {
+      List<?> urls = cluster.members().stream().map(MemberIdentity::clientUrl).toList();
+      System.err.printf("%s failed. The logs of the Mooring cluster at %s:%n%s", test, urls, logs);
+    }
+  }
+}

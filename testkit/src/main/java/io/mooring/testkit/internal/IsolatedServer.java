@@ -1,0 +1,69 @@
+package io.mooring.testkit.internal;
+
+import io.mooring.testkit.internal.bridge.ClusterControl;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a driver in this JVM, in the {@link ServerLoader}.
+ *
+ * <p>Each call gets a new thread. The server and the threads that it starts thus have their own
+ * context class loader, inherit no thread-locals of the test and leave none in its threads, and an
+ * interrupt of the test cannot close one of their files.
+ */
+final class IsolatedServer implements Server {
+
+  private final ServerLoader loader;
+  private final ClusterControl driver;
+
+  IsolatedServer(Path serverJar) {
+    loader = ServerLoader.of(serverJar);
+    driver = onServerThread(loader, loader::newDriver);
+  }
+
+  @Override
+  public @Nullable Object call(Method method, Object[] arguments) {
+    return onServerThread(loader, () -> method.invoke(driver, arguments));
+  }
+
+  @Override
+  public void release() {
+    // The loader stays for the next cluster.
+  }
+
+  private static <T> T onServerThread(ClassLoader loader, Callable<T> task) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable run =
+        () -> {
+          try {
+            result.complete(task.call());
+          } catch (InvocationTargetException e) {
+            result.completeExceptionally(e.getCause());
+          } catch (Throwable e) {
+            result.completeExceptionally(e);
+          }
+        };
+    Thread thread = new Thread(null, run, "mooring-testkit", 0, false);
+    thread.setContextClassLoader(loader);
+    thread.setDaemon(true);
+    thread.start();
+    try {
+      return result.join();
+    } catch (CompletionException e) {
+      throw withCallersStack(e.getCause() == null ? e : e.getCause());
+    }
+  }
+
+  private static RuntimeException withCallersStack(Throwable cause) {
+    if (cause instanceof IllegalArgumentException) {
+      return new IllegalArgumentException(cause.getMessage(), cause);
+    }
+    return new IllegalStateException(
+        cause instanceof IllegalStateException ? cause.getMessage() : cause.toString(), cause);
+  }
+}

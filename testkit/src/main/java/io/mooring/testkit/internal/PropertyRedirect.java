@@ -1,0 +1,126 @@
+package io.mooring.testkit.internal;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Rewrites a class file so that it uses the server's own copy of the system properties.
+ *
+ * <p>System properties belong to the whole JVM, so a class loader alone does not keep the test's
+ * {@code io.netty.*} or {@code vertx.*} away from the server's Netty and Vert.x, nor theirs from
+ * the test. The JDK's few static methods that access them have twins in {@link #TARGET}. This class
+ * appends that name to the constant pool and points the references to those methods at it. No
+ * instruction changes, so no bytecode library is needed. See JVMS §4.4 for the format.
+ */
+final class PropertyRedirect {
+
+  /** The class with the twins. */
+  static final String TARGET = "io.mooring.testkit.internal.server.PrivateProperties";
+
+  private static final List<Method> REDIRECTED =
+      List.of(
+          new Method("java/lang/System", "getProperty"),
+          new Method("java/lang/System", "getProperties"),
+          new Method("java/lang/System", "setProperty"),
+          new Method("java/lang/System", "clearProperty"),
+          new Method("java/lang/Boolean", "getBoolean"),
+          new Method("java/lang/Integer", "getInteger"),
+          new Method("java/lang/Long", "getLong"));
+
+  private static final int POOL_COUNT_OFFSET = 8;
+  private static final byte UTF8 = 1;
+  private static final byte LONG = 5;
+  private static final byte DOUBLE = 6;
+  private static final byte CLASS = 7;
+  private static final byte METHOD_REF = 10;
+
+  private record Method(String owner, String name) {}
+
+  private final ByteBuffer file;
+
+  /** Where each entry of the pool begins; 0 for the indexes that have none. */
+  private final int[] offsets;
+
+  private final int poolEnd;
+
+  private PropertyRedirect(byte[] classFile) {
+    file = ByteBuffer.wrap(classFile);
+    offsets = new int[file.getChar(POOL_COUNT_OFFSET)];
+    int at = POOL_COUNT_OFFSET + 2;
+    int index = 1;
+    while (index < offsets.length) {
+      offsets[index] = at;
+      byte tag = file.get(at);
+      index += tag == LONG || tag == DOUBLE ? 2 : 1;
+      at += entryBytes(at);
+    }
+    poolEnd = at;
+  }
+
+  /** Returns the rewritten class file. It may change the given array. */
+  static byte[] apply(byte[] classFile) {
+    return new PropertyRedirect(classFile).rewrite();
+  }
+
+  private byte[] rewrite() {
+    int nameIndex = offsets.length;
+    int classIndex = nameIndex + 1;
+    boolean changed = false;
+    for (int at : offsets) {
+      if (at != 0 && file.get(at) == METHOD_REF && isRedirected(at)) {
+        file.putChar(at + 1, (char) classIndex);
+        changed = true;
+      }
+    }
+    byte[] old = file.array();
+    if (!changed) {
+      return old;
+    }
+    byte[] name = TARGET.replace('.', '/').getBytes(StandardCharsets.US_ASCII);
+    return ByteBuffer.wrap(Arrays.copyOf(old, old.length + 3 + name.length + 3))
+        .putChar(POOL_COUNT_OFFSET, (char) (classIndex + 1))
+        .position(poolEnd)
+        .put(UTF8)
+        .putChar((char) name.length)
+        .put(name)
+        .put(CLASS)
+        .putChar((char) nameIndex)
+        .put(old, poolEnd, old.length - poolEnd)
+        .array();
+  }
+
+  private boolean isRedirected(int methodRef) {
+    int owner = follow(follow(methodRef + 1) + 1);
+    int name = follow(follow(methodRef + 3) + 1);
+    for (Method method : REDIRECTED) {
+      if (isText(owner, method.owner) && isText(name, method.name)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the offset of the entry whose index is stored at an offset. */
+  private int follow(int at) {
+    return offsets[file.getChar(at)];
+  }
+
+  private boolean isText(int utf8, String text) {
+    int length = file.getChar(utf8 + 1);
+    return length == text.length()
+        && text.equals(new String(file.array(), utf8 + 3, length, StandardCharsets.ISO_8859_1));
+  }
+
+  private int entryBytes(int at) {
+    return switch (file.get(at)) {
+      case UTF8 -> 3 + file.getChar(at + 1);
+      case CLASS, 8, 16, 19, 20 -> 3; // String, MethodType, Module, Package
+      case 15 -> 4; // MethodHandle
+      case 3, 4, 9, METHOD_REF, 11, 12, 17, 18 -> 5; // Integer, Float, references, Dynamic
+      case LONG, DOUBLE -> 9;
+      default -> throw new ClassFormatError("unknown tag in the constant pool: " + file.get(at));
+    };
+  }
+}

@@ -1,0 +1,140 @@
+package io.mooring.testkit.internal;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one directory of the kit below {@code java.io.tmpdir}: the unpacked server, its native
+ * libraries, and a directory for each cluster. It is deleted when the JVM exits. A JVM that is
+ * killed leaves it behind with its file {@code LOCK} unlocked, and the next one deletes it.
+ */
+final class Workspace {
+
+  private static final String SERVER_JAR = "/META-INF/mooring/server.jar";
+  private static final String PREFIX = "mooring-testkit-";
+  private static final String LOCK = "LOCK";
+
+  private static @Nullable Workspace instance;
+
+  private final Path directory;
+  private final FileChannel lock;
+
+  private Workspace(Path directory, FileChannel lock) {
+    this.directory = directory;
+    this.lock = lock;
+  }
+
+  /** Returns the workspace of this JVM; the first call unpacks the server. */
+  static synchronized Workspace get() {
+    if (instance == null) {
+      Path temporary = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
+      try {
+        instance = create(temporary);
+      } catch (IOException e) {
+        throw new IllegalStateException(
+            "cannot unpack the server into " + temporary + " (java.io.tmpdir): " + e, e);
+      }
+    }
+    return instance;
+  }
+
+  private static Workspace create(Path temporary) throws IOException {
+    String ownPrefix = PREFIX + ProcessHandle.current().pid() + "-";
+    Path directory = Files.createTempDirectory(Files.createDirectories(temporary), ownPrefix);
+    Path unlocked = directory.resolve(LOCK + ".new");
+    FileChannel lock =
+        FileChannel.open(unlocked, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    Workspace workspace = new Workspace(directory, lock);
+    Runtime.getRuntime().addShutdownHook(new Thread(workspace::deleteAtExit, "mooring-testkit"));
+    lock.lock();
+    // The rename comes after the lock: LOCK never exists unlocked while this JVM lives.
+    Files.move(unlocked, directory.resolve(LOCK));
+    deleteAbandoned(directory, ownPrefix);
+    try (InputStream jar = Workspace.class.getResourceAsStream(SERVER_JAR)) {
+      if (jar == null) {
+        throw new IOException("the test kit's jar lacks " + SERVER_JAR);
+      }
+      Files.copy(jar, workspace.serverJar());
+    }
+    return workspace;
+  }
+
+  Path serverJar() {
+    return directory.resolve("server.jar");
+  }
+
+  Path newClusterDirectory() {
+    try {
+      return Files.createTempDirectory(directory, "cluster-");
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot create a directory for the cluster: " + e, e);
+    }
+  }
+
+  /** Deletes a directory and its content, as far as that is possible; the rest goes later. */
+  static void delete(Path directory) {
+    try (Stream<Path> below = Files.walk(directory)) {
+      List<Path> deepestFirst = below.sorted(Comparator.reverseOrder()).toList();
+      for (Path file : deepestFirst) {
+        if (!file.equals(directory) && !file.equals(directory.resolve(LOCK))) {
+          Files.deleteIfExists(file);
+        }
+      }
+      // LOCK goes last: without it no later JVM would finish the job.
+      Files.deleteIfExists(directory.resolve(LOCK));
+      Files.delete(directory);
+    } catch (IOException | UncheckedIOException e) {
+      // A member still writes there, the system keeps open files, or another JVM deletes it, too.
+    }
+  }
+
+  private void deleteAtExit() {
+    try (lock) {
+      delete(directory);
+    } catch (IOException e) {
+      // The lock ends with the process.
+    }
+  }
+
+  /**
+   * Skips the workspaces of this process, which has several if frameworks load the kit more than
+   * once: closing any channel to a file would release the process's lock on it.
+   */
+  private static void deleteAbandoned(Path own, String ownPrefix) throws IOException {
+    try (DirectoryStream<Path> all =
+        Files.newDirectoryStream(own.resolveSibling("."), PREFIX + "*")) {
+      for (Path other : all) {
+        if (!other.getFileName().toString().startsWith(ownPrefix) && isAbandoned(other, own)) {
+          delete(other);
+        }
+      }
+    }
+  }
+
+  private static boolean isAbandoned(Path other, Path own) {
+    try {
+      if (!Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
+          || !Files.getOwner(other).equals(Files.getOwner(own))) {
+        return false;
+      }
+      try (FileChannel channel = FileChannel.open(other.resolve(LOCK), StandardOpenOption.WRITE);
+          FileLock free = channel.tryLock()) {
+        return free != null;
+      }
+    } catch (IOException e) {
+      return false; // being created or deleted
+    }
+  }
+}

@@ -1,0 +1,293 @@
+package io.mooring.testkit.internal.server;
+
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.member.ControlledMember;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.testkit.internal.bridge.ClientCredentials;
+import io.mooring.testkit.internal.bridge.ClusterControl;
+import io.mooring.testkit.internal.bridge.ClusterSpec;
+import io.mooring.testkit.internal.bridge.LogLine;
+import io.mooring.testkit.internal.bridge.MemberIdentity;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Carries out what a test asks of its cluster. One call at a time, on any thread. */
+public final class ClusterDriver implements ClusterControl {
+
+  /** A test needs neither protection from power failures nor hashes that are slow to break. */
+  private static final Map<String, String> DEFAULT_FLAGS =
+      Map.of("storage-engine", "memory", "unsafe-no-fsync", "true", "bcrypt-cost", "4");
+
+  /** The clocks of the members count nanoseconds in a long, which is enough for 292 years. */
+  private static final Duration MAX_TIME = Duration.ofDays(36_525);
+
+  private final ClusterLog log = new ClusterLog();
+  private final Members members = new Members();
+  private final List<ReservedPort> ports = new ArrayList<>();
+  private final List<Path> dataDirectories = new ArrayList<>();
+  private Users users = new Users(List.of());
+  private @Nullable ClusterCa ca;
+
+  /** The membership as it was founded. */
+  private List<Member> founders = List.of();
+
+  @Override
+  public List<MemberIdentity> start(ClusterSpec spec) {
+    Path directory = Path.of(spec.directory());
+    users = new Users(spec.users());
+    Map<String, String> shared = new HashMap<>(DEFAULT_FLAGS);
+    if (spec.tls() != ClusterSpec.Tls.OFF) {
+      ca = new ClusterCa(directory.resolve("tls"));
+      shared.putAll(ca.flags(spec.tls() == ClusterSpec.Tls.MUTUAL));
+    }
+    List<URI> peerUrls = new ArrayList<>();
+    StringJoiner initialCluster = new StringJoiner(",");
+    for (int index = 0; index < spec.flags().size(); index++) {
+      peerUrls.add(reserve("http"));
+      initialCluster.add(nameOf(index) + "=" + peerUrls.get(index));
+    }
+    shared.put("initial-cluster", initialCluster.toString());
+    // The ids follow from the token. They must differ from those of earlier clusters on these
+    // ports.
+    shared.put("initial-cluster-token", String.valueOf(directory.getFileName()));
+    for (int index = 0; index < peerUrls.size(); index++) {
+      String name = nameOf(index);
+      dataDirectories.add(directory.resolve(name));
+      Map<String, String> flags = new HashMap<>(shared);
+      flags.putAll(spec.flags().get(index));
+      flags.put("data-dir", dataDirectories.get(index).toString());
+      URI clientUrl = reserve(ca == null ? "http" : "https");
+      members.add(
+          new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
+    }
+    found();
+    return members.all().stream().map(MemberSlot::identity).toList();
+  }
+
+  private static String nameOf(int index) {
+    return "m" + index;
+  }
+
+  private URI reserve(String scheme) {
+    ReservedPort port = new ReservedPort();
+    ports.add(port);
+    return port.url(scheme);
+  }
+
+  /** Starts all members on empty directories. */
+  private void found() {
+    members.all().forEach(MemberSlot::start);
+    members.awaitServing(members.all());
+    Proposals.run(members, "the users", users::restore);
+    founders = members.awaitLeader().membership();
+  }
+
+  @Override
+  public int leader() {
+    return members.all().indexOf(members.awaitLeader());
+  }
+
+  @Override
+  public boolean isRunning(int member) {
+    return members.get(member).isUp();
+  }
+
+  @Override
+  public void kill(int member) {
+    noted("kill", member).end(ControlledMember::kill);
+  }
+
+  @Override
+  public void stop(int member) {
+    noted("stop", member).end(ControlledMember::close);
+  }
+
+  @Override
+  public void restart(int index) {
+    MemberSlot member = noted("restart", index);
+    member.end(ControlledMember::close);
+    member.start();
+    List<MemberSlot> majority = members.majority();
+    if (majority.contains(member) || member.failure() != null) {
+      members.awaitServing(majority.contains(member) ? majority : List.of(member));
+    }
+  }
+
+  @Override
+  public void pause(int member) {
+    noted("pause", member).pause();
+  }
+
+  @Override
+  public void resume(int member) {
+    noted("resume", member).resume();
+  }
+
+  @Override
+  public void dropConnections(int member) {
+    noted("drop the connections of", member).dropConnections();
+  }
+
+  @Override
+  public void dropResponses(int member) {
+    noted("drop the responses of", member).dropResponses();
+  }
+
+  @Override
+  public void slowDisk(int member, Duration perSync) {
+    if (perSync.isNegative() || perSync.compareTo(MAX_TIME) > 0) {
+      throw new IllegalArgumentException("the delay must be from 0 to 100 years, not " + perSync);
+    }
+    noted("delay by " + perSync + " each sync of", member).slowDisk(perSync);
+  }
+
+  @Override
+  public void fillDisk(int index) {
+    MemberSlot member = noted("fill the disk of", index);
+    member.fillDisk(true);
+    if (members.majority().contains(member)) {
+      members.awaitLeader();
+      AlarmMember alarm = Store.noSpaceAlarm(member.id());
+      members.await("the alarm NOSPACE", () -> member.view().alarms().contains(alarm));
+      members.awaitApplied(member.view().appliedIndex());
+    }
+  }
+
+  @Override
+  public void restoreDisk(int index) {
+    MemberSlot member = noted("restore the disk of", index);
+    member.slowDisk(Duration.ZERO);
+    member.fillDisk(false);
+    if (members.majority().contains(member)) {
+      // The member would clear its alarm by itself, but only after a second.
+      List<AlarmMember> alarm = List.of(Store.noSpaceAlarm(member.id()));
+      Proposals.run(members, "the end of the alarm", leader -> Store.clear(leader, alarm));
+    }
+  }
+
+  @Override
+  public void partition(List<Integer> side) {
+    log.note("cut off " + side.stream().map(ClusterDriver::nameOf).toList());
+    members.partition(side.stream().map(members::get).toList());
+  }
+
+  @Override
+  public void heal() {
+    log.note("heal");
+    members.heal();
+  }
+
+  @Override
+  public void advance(Duration time) {
+    if (time.isNegative()) {
+      throw new IllegalArgumentException("time cannot go backwards: " + time);
+    }
+    if (time.compareTo(MAX_TIME.minus(members.get(0).clockOffset())) > 0) {
+      throw new IllegalArgumentException("a cluster cannot advance by more than 100 years in all");
+    }
+    log.note("advance by " + time);
+    MemberSlot leader = members.awaitLeader();
+    members.all().stream().filter(other -> other != leader).forEach(other -> other.advance(time));
+    CompletableFuture<Long> expired = leader.advance(time);
+    members.await("the expiry of leases", expired::isDone);
+    if (expired.join() == 0) {
+      throw new IllegalStateException(
+          leader.name() + " lost its leadership while time advanced, which extends the leases");
+    }
+    members.awaitApplied(expired.join());
+  }
+
+  @Override
+  public long compact() {
+    log.note("compact");
+    AtomicLong revision = new AtomicLong();
+    Proposals.run(members, "the compaction", leader -> revision.set(Store.compact(leader)));
+    return revision.get();
+  }
+
+  @Override
+  public void reset() {
+    log.note("reset");
+    members.heal();
+    members.all().forEach(MemberSlot::endFaults);
+    if (members.all().stream().allMatch(this::isIntact)) {
+      List<MemberSlot> down = members.all().stream().filter(member -> !member.isUp()).toList();
+      down.forEach(MemberSlot::start);
+      members.awaitServing(members.all());
+      Proposals.run(members, "the reset", this::empty);
+    } else {
+      foundAgain();
+    }
+  }
+
+  private boolean isIntact(MemberSlot member) {
+    List<Member> known = member.membership();
+    return member.failure() == null && (known.isEmpty() || known.equals(founders));
+  }
+
+  private void empty(Proposals leader) {
+    Store.clearAlarms(leader); // CORRUPT would refuse the deletes
+    Store.deleteKeys(leader);
+    Store.revokeLeases(leader);
+    if (leader.view().revision() > 1) {
+      Store.compact(leader);
+    }
+    users.restore(leader);
+  }
+
+  private void foundAgain() {
+    log.note("found the cluster again: its membership has changed, or a member has failed");
+    members.killAll();
+    members.all().forEach(MemberSlot::forgetMembership);
+    for (Path directory : dataDirectories) {
+      try {
+        DataDirectory.remove(directory);
+      } catch (IOException e) {
+        throw new IllegalStateException("cannot delete " + directory + ": " + e, e);
+      }
+    }
+    found();
+  }
+
+  @Override
+  public ClientCredentials credentials(String commonName) {
+    if (ca == null) {
+      throw new IllegalStateException(
+          "this cluster has no certificates: build it with tls() or mutualTls()");
+    }
+    return ca.client(commonName);
+  }
+
+  @Override
+  public List<LogLine> logs() {
+    return log.lines();
+  }
+
+  @Override
+  public List<LogLine> close() {
+    List<LogLine> lines = log.lines(); // without the members' complaints about each other's end
+    try {
+      members.killAll();
+    } finally {
+      ports.forEach(ReservedPort::close);
+    }
+    return lines;
+  }
+
+  /** Records an action in the log, and returns the member that it concerns. */
+  private MemberSlot noted(String action, int index) {
+    log.note(action + " " + nameOf(index));
+    return members.get(index);
+  }
+}

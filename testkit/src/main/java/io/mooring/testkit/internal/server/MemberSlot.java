@@ -1,0 +1,270 @@
+package io.mooring.testkit.internal.server;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.machine.View;
+import io.mooring.member.ControlledMember;
+import io.mooring.testkit.internal.bridge.MemberIdentity;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One member across its restarts: its ports, its flags, and the faults that outlast a restart. Each
+ * start makes a new {@link ControlledMember}. Belongs to the driver, except {@link #end}.
+ */
+final class MemberSlot {
+
+  /** Client loops of each member. A test has few clients, and threads cost time at each start. */
+  private static final int EVENT_LOOPS = 1;
+
+  private final String name;
+  private final URI clientUrl;
+  private final URI peerUrl;
+  private final Map<String, String> flags;
+  private final long memoryBytes;
+  private final ClusterLog.Source log;
+
+  private @Nullable Life life;
+  private long id;
+  private Duration clockOffset = Duration.ZERO;
+  private Duration syncDelay = Duration.ZERO;
+  private boolean diskFull;
+  private Set<Long> cutOff = Set.of();
+
+  /** The membership as the member knew it when it last ended; empty if it has not. */
+  private List<Member> lastMembership = List.of();
+
+  /** What holds from one start to the next end. */
+  private static final class Life {
+    final ControlledMember member;
+
+    /** Completes, with the reason, if the member cannot start or stops by itself. */
+    final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+    boolean paused;
+    boolean muted;
+
+    Life(Map<String, String> flags, long memoryBytes, ClusterLog.Source log) {
+      member = new ControlledMember(flags, memoryBytes, EVENT_LOOPS, log, failure::complete);
+    }
+  }
+
+  /**
+   * Prepares a member.
+   *
+   * @param flags all but those for its own name and URLs
+   */
+  MemberSlot(
+      String name,
+      URI clientUrl,
+      URI peerUrl,
+      Map<String, String> flags,
+      long memoryBytes,
+      ClusterLog clusterLog) {
+    this.name = name;
+    this.clientUrl = clientUrl;
+    this.peerUrl = peerUrl;
+    this.memoryBytes = memoryBytes;
+    this.flags = new HashMap<>(flags);
+    this.flags.put("name", name);
+    this.flags.put("listen-client-urls", clientUrl.toString());
+    this.flags.put("advertise-client-urls", clientUrl.toString());
+    this.flags.put("listen-peer-urls", peerUrl.toString());
+    this.flags.put("initial-advertise-peer-urls", peerUrl.toString());
+    String level = this.flags.remove("log-level"); // the kit is the member's logging back end
+    this.log = ClusterLog.Source.of(clusterLog, name, level == null ? "info" : level);
+  }
+
+  /**
+   * Begins to start the member, which is down.
+   *
+   * @throws IllegalArgumentException if a flag is wrong
+   */
+  void start() {
+    Life next = new Life(flags, memoryBytes, log);
+    var unused = next.member.advance(clockOffset);
+    next.member.slowDisk(syncDelay);
+    next.member.fillDisk(diskFull);
+    next.member.cut(cutOff);
+    life = next;
+    var unusedToo =
+        next.member
+            .start()
+            .exceptionally(
+                e -> {
+                  next.failure.complete(e instanceof CompletionException ? e.getCause() : e);
+                  return null;
+                });
+  }
+
+  /** Ends the member, if it is up, and waits until nothing of it is left. */
+  void end(Consumer<ControlledMember> how) {
+    Life ending = life;
+    if (ending != null) {
+      lastMembership = membership();
+      life = null;
+      how.accept(ending.member);
+    }
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Once the member has served. */
+  long id() {
+    if (id == 0) {
+      id = member().memberId();
+    }
+    return id;
+  }
+
+  MemberIdentity identity() {
+    return new MemberIdentity(name, id(), clientUrl, peerUrl);
+  }
+
+  /** Whether the member is starting or serving, paused or not. */
+  boolean isUp() {
+    return life != null && !life.failure.isDone();
+  }
+
+  boolean isServing() {
+    return life != null && life.member.isRunning();
+  }
+
+  boolean isPaused() {
+    return life != null && life.paused;
+  }
+
+  /** Why the member could not start or has stopped by itself; null if neither has happened. */
+  @Nullable Throwable failure() {
+    return life == null ? null : life.failure.getNow(null);
+  }
+
+  /** The member, which is up. */
+  ControlledMember member() {
+    if (life == null) {
+      throw new IllegalStateException(name + " is down");
+    }
+    return life.member;
+  }
+
+  View view() {
+    return member().view();
+  }
+
+  /** The members as this one knows them, or knew them last; empty if it has never served. */
+  List<Member> membership() {
+    try {
+      return view().members().list();
+    } catch (IllegalStateException notServing) {
+      return lastMembership;
+    }
+  }
+
+  /** Forgets what the member knew, since its data is deleted. */
+  void forgetMembership() {
+    lastMembership = List.of();
+  }
+
+  void pause() {
+    if (life == null || !isServing()) {
+      throw new IllegalStateException(name + " cannot be paused: it is " + state());
+    }
+    life.member.pause();
+    life.paused = true;
+  }
+
+  void resume() {
+    if (life != null) {
+      life.member.resume();
+      life.paused = false;
+    }
+  }
+
+  void dropConnections() {
+    if (life != null && isServing()) {
+      life.member.dropClients();
+      life.muted = false;
+    }
+  }
+
+  void dropResponses() {
+    if (life != null && isServing()) {
+      life.member.muteClients();
+      life.muted = true;
+    }
+  }
+
+  void slowDisk(Duration delay) {
+    syncDelay = delay;
+    if (life != null) {
+      life.member.slowDisk(delay);
+    }
+  }
+
+  void fillDisk(boolean full) {
+    if (life != null && full != diskFull) {
+      life.member.fillDisk(full);
+    }
+    diskFull = full;
+  }
+
+  /** Sends nothing more to these members, and again to all others. */
+  void cut(Set<Long> memberIds) {
+    if (life != null && !memberIds.equals(cutOff)) {
+      life.member.cut(memberIds);
+    }
+    cutOff = memberIds;
+  }
+
+  /** See {@link ControlledMember#advance}. */
+  CompletableFuture<Long> advance(Duration time) {
+    clockOffset = clockOffset.plus(time);
+    return life == null ? CompletableFuture.completedFuture(0L) : life.member.advance(time);
+  }
+
+  Duration clockOffset() {
+    return clockOffset;
+  }
+
+  /** Ends the faults of a running member, and those that would return with a restart. */
+  void endFaults() {
+    cut(Set.of());
+    slowDisk(Duration.ZERO);
+    resume();
+    fillDisk(false);
+    if (life != null && life.muted) {
+      dropConnections();
+    }
+  }
+
+  /** Describes the member for an error message. */
+  String state() {
+    Throwable failure = failure();
+    if (failure != null) {
+      return "down (" + failure.getMessage() + ")";
+    }
+    if (!isServing()) {
+      return isUp() ? "starting" : "down";
+    }
+    ControlledMember member = member();
+    return "%s%s in term %d at index %d"
+        .formatted(
+            isPaused() ? "paused, " : cutOff.isEmpty() ? "" : "in a partition, ",
+            member.leaderId() == 0 ? "without a leader" : leads() ? "leader" : "follower",
+            member.term(),
+            member.appliedIndex());
+  }
+
+  boolean leads() {
+    return member().leaderId() == id();
+  }
+}

@@ -1,0 +1,102 @@
+package io.mooring.testkit.internal.server;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The system properties as the server and its libraries see them. Their class loader redirects each
+ * access to the method of the same name here. Of the real properties they get only those that
+ * describe the JVM and the machine.
+ */
+public final class PrivateProperties {
+
+  private static final List<String> INHERITED =
+      List.of("java.", "jdk.", "sun.", "os.", "user.", "file.", "line.", "path.", "native.");
+
+  private static final Properties PROPERTIES = new Properties();
+
+  private PrivateProperties() {}
+
+  /**
+   * Fills the properties, before any class of the server is loaded.
+   *
+   * @param temporary where libraries unpack their native code
+   */
+  public static void initialize(Path temporary) {
+    Properties real = System.getProperties();
+    for (String name : real.stringPropertyNames()) {
+      String value = real.getProperty(name);
+      if (value != null && INHERITED.stream().anyMatch(name::startsWith)) {
+        setProperty(name, value);
+      }
+    }
+    for (String name : List.of("java.io.tmpdir", "lmdbjava.extract.dir", "jffi.extract.dir")) {
+      setProperty(name, temporary.toString());
+    }
+    setProperty("slf4j.provider", PrivateProperties.class.getPackageName() + ".LogCapture");
+    setProperty("slf4j.internal.verbosity", "WARN");
+    // The JDK's sockets start sooner than epoll, and newer JDKs warn about native code.
+    setProperty("io.netty.transport.noNative", "true");
+    setProperty("io.netty.leakDetection.level", "disabled");
+    setProperty("io.netty.jfr.enabled", "false");
+    setProperty("vertx.disableDnsResolver", "true");
+  }
+
+  public static Properties getProperties() {
+    return PROPERTIES;
+  }
+
+  public static @Nullable String getProperty(String name) {
+    return PROPERTIES.getProperty(name);
+  }
+
+  public static @Nullable String getProperty(String name, @Nullable String absent) {
+    return PROPERTIES.getProperty(name, absent);
+  }
+
+  public static @Nullable String setProperty(String name, String value) {
+    return (String) PROPERTIES.setProperty(name, value);
+  }
+
+  public static @Nullable String clearProperty(String name) {
+    return (String) PROPERTIES.remove(name);
+  }
+
+  public static boolean getBoolean(String name) {
+    return Boolean.parseBoolean(getProperty(name));
+  }
+
+  public static @Nullable Integer getInteger(String name) {
+    return getInteger(name, null);
+  }
+
+  public static @Nullable Integer getInteger(String name, int absent) {
+    return getInteger(name, Integer.valueOf(absent));
+  }
+
+  public static @Nullable Integer getInteger(String name, @Nullable Integer absent) {
+    try {
+      return Integer.decode(PROPERTIES.getProperty(name, ""));
+    } catch (NumberFormatException e) {
+      return absent;
+    }
+  }
+
+  public static @Nullable Long getLong(String name) {
+    return getLong(name, null);
+  }
+
+  public static @Nullable Long getLong(String name, long absent) {
+    return getLong(name, Long.valueOf(absent));
+  }
+
+  public static @Nullable Long getLong(String name, @Nullable Long absent) {
+    try {
+      return Long.decode(PROPERTIES.getProperty(name, ""));
+    } catch (NumberFormatException e) {
+      return absent;
+    }
+  }
+}
