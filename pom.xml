@@ -51,6 +51,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <rocksdb.version>9.8.4</rocksdb.version>
+    <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -224,6 +225,11 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>info.picocli</groupId>
+        <artifactId>picocli</artifactId>
+        <version>${picocli.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The words behind {@code mooring bench}, checked. */
+/** The validated arguments of {@code mooring bench}. */
 final class BenchOptions {
 
   /** What a service registry's clients do all day; the default load. */
@@ -27,34 +27,6 @@ final class BenchOptions {
 
   /** Loads that kill servers or compact their whole history. */
   private static final Set<String> DESTRUCTIVE = Set.of("cold", "failover", "purge");
-
-  private static final Set<String> NAMES =
-      Set.of(
-          "engines",
-          "against",
-          "endpoints",
-          "members",
-          "to",
-          "keys",
-          "value-size",
-          "versions",
-          "leases",
-          "behind",
-          "clients",
-          "rate",
-          "rounds",
-          "seconds",
-          "warm-up",
-          "instances",
-          "watchers",
-          "threads",
-          "data-dir",
-          "output",
-          "markdown",
-          "user",
-          "cacert",
-          "cert",
-          "key");
 
   /** Options that may have several values, one of them at a time, for a growth curve. */
   private static final List<String> GROWING =
@@ -77,40 +49,22 @@ final class BenchOptions {
   }
 
   /**
-   * Reads the command line.
+   * Checks the arguments.
    *
-   * @param arguments the words behind {@code bench}
+   * @param values by the names of the options, without dashes
    * @param allEngines the storage engines that there are
-   * @throws IllegalArgumentException names the word that is wrong, and what is allowed
+   * @throws IllegalArgumentException names the option that is wrong, and what is allowed
    */
-  static BenchOptions parse(List<String> arguments, List<String> allEngines) {
+  static BenchOptions of(List<String> loads, Map<String, String> values, List<String> allEngines) {
+    values.forEach(
+        (name, value) -> {
+          if (value.isEmpty()) {
+            throw new IllegalArgumentException("--" + name + " needs a value");
+          }
+        });
     BenchOptions options = new BenchOptions(allEngines);
-    for (int i = 0; i < arguments.size(); i++) {
-      String word = arguments.get(i);
-      if (!word.startsWith("-")) {
-        options.workloads.add(word);
-        continue;
-      }
-      String name = word.replaceFirst("^--?", "");
-      int equals = name.indexOf('=');
-      String value;
-      if (equals >= 0) {
-        value = name.substring(equals + 1);
-        name = name.substring(0, equals);
-      } else if (i + 1 < arguments.size()) {
-        i++;
-        value = arguments.get(i);
-      } else {
-        value = "";
-      }
-      if (!NAMES.contains(name)) {
-        throw new IllegalArgumentException("unknown option --" + name + "; see --help");
-      }
-      if (value.isEmpty()) {
-        throw new IllegalArgumentException("--" + name + " needs a value");
-      }
-      options.values.put(name, value);
-    }
+    options.workloads.addAll(loads);
+    options.values.putAll(values);
     options.steps().forEach(BenchOptions::check);
     return options;
   }

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,7 +19,17 @@ class BenchOptionsTest {
   private static final List<String> ENGINES = List.of("lmdb", "memory", "rocksdb");
 
   private static BenchOptions parse(String line) {
-    return BenchOptions.parse(line.isEmpty() ? List.of() : List.of(line.split(" ", -1)), ENGINES);
+    List<String> loads = new ArrayList<>();
+    Map<String, String> values = new HashMap<>();
+    String[] parts = line.split(" ?--", -1);
+    if (!parts[0].isEmpty()) {
+      loads.add(parts[0]);
+    }
+    for (int i = 1; i < parts.length; i++) {
+      String[] option = parts[i].split("[ =]", 2);
+      values.put(option[0], option[1]);
+    }
+    return BenchOptions.of(loads, values, ENGINES);
   }
 
   @Test
@@ -48,8 +61,7 @@ class BenchOptionsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--speed 3              | unknown option --speed",
-        "--keys                 | --keys needs a value",
+        "--keys=                | --keys needs a value",
         "--keys many            | --keys: many is not a whole number from 10 to 100000000",
         "--members 9            | --members: 9 is not a whole number from 1 to 7",
         "--engines lmdb,foo     | --engines: foo is none of lmdb, memory, rocksdb",

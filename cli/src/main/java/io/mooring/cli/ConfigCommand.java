@@ -1,7 +1,9 @@
 package io.mooring.cli;
 
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.process.Program;
 import io.mooring.config.CommandLineParser;
-import io.mooring.config.ConfigException;
 import io.mooring.config.Flag;
 import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Treatment;
@@ -15,57 +17,73 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import picocli.CommandLine;
 
 /**
  * The command {@code mooring config}. It shows what settings a start would have, and writes the
  * sample file and the reference page from the {@link FlagCatalogue}.
  */
-public final class ConfigCommand {
-
-  /** The help of the command. */
-  public static final String HELP =
-      """
-      Usage: mooring config show [flags]
-             mooring config sample
-             mooring config reference
-
-      show prints the settings that a start with the same flags, environment and file would have:
-      each with its value, the place that sets it, and its default. It also checks them, and
-      starts nothing. sample prints a configuration file with every setting and its default.
-      reference prints the page docs/flags.md.
-      """;
+@CommandLine.Command(
+    name = "config",
+    exitCodeOnInvalidInput = 1,
+    description = "Shows the settings in force, and where each comes from.",
+    subcommands = {
+      ConfigCommand.Show.class,
+      ConfigCommand.Sample.class,
+      ConfigCommand.Reference.class
+    })
+final class ConfigCommand {
 
   private static final int VALUE_WIDTH = 40;
 
-  private ConfigCommand() {}
+  @CommandLine.Command(
+      name = "show",
+      customSynopsis = "mooring config show [flags]",
+      description = {
+        "Prints the settings of a start with the same flags, environment and file.",
+        "",
+        "It shows each with its value, the place that sets it, and its default. It also checks"
+            + " them, and starts nothing."
+      })
+  static final class Show implements Command {
 
-  /**
-   * Runs the command.
-   *
-   * @param arguments those after {@code config}
-   * @param engines names of the available storage engines
-   * @return the exit code
-   * @throws ConfigException for a wrong argument or setting
-   */
-  public static int run(
-      List<String> arguments,
-      Map<String, String> environment,
-      Set<String> engines,
-      PrintStream out) {
-    String verb = arguments.isEmpty() ? "" : arguments.get(0);
-    List<String> flags = arguments.subList(Math.min(1, arguments.size()), arguments.size());
-    if (!verb.equals("show") && !flags.isEmpty()) {
-      throw ConfigException.of("config " + verb + " takes no arguments");
+    private List<String> flags = List.of();
+
+    @Override
+    public List<String> takeServerFlags(List<String> words) {
+      flags = words;
+      return List.of();
     }
-    switch (verb) {
-      case "show" -> show(flags, environment, engines, out);
-      case "sample" -> out.print(sample());
-      case "reference" -> out.print(reference());
-      default ->
-          throw ConfigException.of(
-              "config needs one of show, sample and reference; see mooring config --help");
+
+    @Override
+    public int run(Invocation invocation) {
+      show(flags, invocation.environment(), Program.engineNames(), invocation.out());
+      return 0;
     }
-    return 0;
+  }
+
+  @CommandLine.Command(
+      name = "sample",
+      exitCodeOnInvalidInput = 1,
+      description = "Prints a configuration file with every setting and its default.")
+  static final class Sample implements Command {
+    @Override
+    public int run(Invocation invocation) {
+      invocation.out().print(sample());
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(
+      name = "reference",
+      exitCodeOnInvalidInput = 1,
+      description = "Prints the page docs/flags.md.")
+  static final class Reference implements Command {
+    @Override
+    public int run(Invocation invocation) {
+      invocation.out().print(reference());
+      return 0;
+    }
   }
 
   private static void show(

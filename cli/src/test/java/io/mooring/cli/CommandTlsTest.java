@@ -8,8 +8,6 @@ import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.CertifiedKey;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,8 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The commands against a member with TLS, with right and wrong options. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CommandTlsTest {
-
-  private static final PrintStream QUIET = new PrintStream(OutputStream.nullOutputStream());
 
   private Path files;
   private TestNode secure;
@@ -76,12 +72,12 @@ class CommandTlsTest {
   }
 
   private int health(String url, String options) {
-    return HealthCommand.run(words(options, url), Map.of(), QUIET);
+    return new Terminal().run("health", words(options, url));
   }
 
   private int save(String url, String options) {
     String file = files.resolve("backup.db").toString();
-    return SnapshotSave.run(words(options, file, "--endpoints=" + url), Map.of(), QUIET, QUIET);
+    return new Terminal().run("snapshot save", words(options, file, "--endpoints=" + url));
   }
 
   @Test
@@ -95,7 +91,7 @@ class CommandTlsTest {
             "ETCDCTL_CACERT", files + "/ca.crt",
             "ETCDCTL_CERT", files + "/ann.crt",
             "ETCDCTL_KEY", files + "/ann.key");
-    assertThat(HealthCommand.run(List.of(url + "/readyz"), environment, QUIET)).isZero();
+    assertThat(new Terminal().environment(environment).run("health", url + "/readyz")).isZero();
   }
 
   @ParameterizedTest

@@ -5,14 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.config.ConfigException;
 import io.mooring.config.ConfigTestKit;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,11 +18,7 @@ class ConfigCommandTest {
   @TempDir Path directory;
 
   private static String run(Map<String, String> environment, String... arguments) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    Set<String> engines = Set.of("lmdb", "memory", "rocksdb");
-    assertThat(ConfigCommand.run(List.of(arguments), environment, engines, out)).isZero();
-    return bytes.toString(StandardCharsets.UTF_8);
+    return new Terminal().environment(environment).output("config", arguments);
   }
 
   @Test
@@ -60,9 +51,6 @@ class ConfigCommandTest {
     assertThatThrownBy(() -> run(Map.of(), "show", "--heartbeat-interval=0"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("heartbeat-interval");
-    assertThatThrownBy(() -> run(Map.of(), "shwo"))
-        .isInstanceOf(ConfigException.class)
-        .hasMessageContaining("config needs one of show, sample and reference");
   }
 
   @Test

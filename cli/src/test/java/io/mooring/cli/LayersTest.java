@@ -231,8 +231,9 @@ class LayersTest {
   @Test
   void helpNamesEveryFlag() {
     for (Flag flag : FlagCatalogue.instance().all()) {
-      assertThat(Help.text()).contains(" --" + flag.name() + " ");
+      assertThat(ServerHelp.text()).contains(" --" + flag.name() + " ");
     }
-    assertThat(Help.text().lines()).allMatch(line -> line.length() <= 100, "at most 100 columns");
+    assertThat(ServerHelp.text().lines())
+        .allMatch(line -> line.length() <= 100, "at most 100 columns");
   }
 }

@@ -38,7 +38,7 @@ public final class ConfigException extends RuntimeException {
    * Quotes a text of the user for a message: control characters are escaped, so that the message
    * stays on one line, and a very long text is cut.
    */
-  static String quote(String text) {
+  public static String quote(String text) {
     StringBuilder out = new StringBuilder("\"");
     int length = Math.min(text.length(), MAX_QUOTED_LENGTH);
     for (int i = 0; i < length; i++) {

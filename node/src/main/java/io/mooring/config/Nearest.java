@@ -4,7 +4,7 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /** Suggests a known word for one with a typing error. */
-final class Nearest {
+public final class Nearest {
 
   private Nearest() {}
 
@@ -25,7 +25,7 @@ final class Nearest {
   }
 
   /** Returns the end of an error message with the suggestion; empty when there is none. */
-  static String hint(String word, Collection<String> known, String prefix) {
+  public static String hint(String word, Collection<String> known, String prefix) {
     String nearest = of(word, known);
     return nearest == null ? "" : "; did you mean " + prefix + nearest + "?";
   }

@@ -55,11 +55,8 @@ import java.util.stream.IntStream;
  */
 public final class StartTraining {
 
-  /** The command that the launcher uses; it is of no use otherwise, and not in the help. */
-  public static final String COMMAND = "rehearse";
-
-  /** The launcher waits for the training, so it must end. */
-  private static final long LIMIT_MS = TimeUnit.SECONDS.toMillis(60);
+  /** The launcher holds a lock meanwhile. Long enough for a training at the lowest priority. */
+  private static final long LIMIT_MS = TimeUnit.MINUTES.toMillis(10);
 
   private static final int MEMBERS = 3;
 
@@ -68,13 +65,11 @@ public final class StartTraining {
   /**
    * Runs the training.
    *
-   * @param arguments a directory, absent or empty, which the caller deletes afterwards; and how
-   *     many seconds the cluster works under load, 0 without it
+   * @param directory absent or empty; the caller deletes it afterwards
+   * @param loadSeconds how long the cluster works under load; 0 for no cluster
    * @param terminal as for {@link MemberProcess#run}
    */
-  public static void run(List<String> arguments, PrintStream terminal) {
-    Path directory = Path.of(arguments.get(0));
-    int loadSeconds = arguments.size() > 1 ? Integer.parseInt(arguments.get(1)) : 0;
+  public static void run(Path directory, int loadSeconds, PrintStream terminal) {
     CompletableFuture<Void> limit =
         CompletableFuture.runAsync(
             () -> Runtime.getRuntime().halt(1),

@@ -41,18 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberConnection implements AutoCloseable {
 
-  /** Describes the options in the help of a command. */
-  public static final String HELP =
-      """
-      Options for the connection, which are those of etcdctl, with its environment variables:
-        --endpoints URL        a member [127.0.0.1:2379]
-        --user NAME:PASSWORD   a user with the role root
-        --password PASSWORD    if --user has only the name, as in ETCDCTL_PASSWORD
-        --cacert FILE          CA of the server's certificate
-        --cert FILE            certificate of this client
-        --key FILE             its key
-      """;
-
   /** The options; all have values. */
   public static final Set<String> OPTIONS =
       Set.of("endpoints", "user", "password", "cacert", "cert", "key");

@@ -5,7 +5,7 @@
  * follows from one seed, so a seed repeats its run exactly.
  *
  * <pre>
- *   SimCommand       runs one seed after the other, for users
+ *   Simulation       runs one seed after the other, for users
  *   Run              runs one seed: first with faults, then without, then the final checks
  *   World            the members, network, clients and faults of a run; advances the time
  *   Settings         the limits of a run and the kinds of faults that occur

@@ -21,7 +21,10 @@ import javax.tools.ToolProvider;
  */
 final class MutatedProgram implements AutoCloseable {
 
-  private static final String SIMULATOR = "io.mooring.sim.cluster.SimCommand";
+  private static final String SIMULATOR = "io.mooring.sim.cluster.Simulation";
+
+  /** As in {@code mooring sim}, so that the command repeats a seed that has found a bug. */
+  private static final long SECONDS = 15;
 
   private final Loader loader;
   private final Pattern rules;
@@ -103,15 +106,18 @@ final class MutatedProgram implements AutoCloseable {
   private String failureOf(long seed) throws ReflectiveOperationException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    List<String> words = List.of("--seed", "" + seed, "--seeds", "1");
     int status;
     try {
+      Class<?> simulator = loader.loadClass(SIMULATOR);
+      Object simulation =
+          simulator
+              .getConstructor(PrintStream.class, long.class, String.class)
+              .newInstance(out, SECONDS, null);
       status =
           (int)
-              loader
-                  .loadClass(SIMULATOR)
-                  .getMethod("run", List.class, PrintStream.class)
-                  .invoke(null, words, out);
+              simulator
+                  .getMethod("run", long.class, long.class, long.class)
+                  .invoke(simulation, seed, 1L, Long.MAX_VALUE);
     } catch (InvocationTargetException e) {
       throw new IllegalStateException("the simulator itself failed", e.getCause());
     }

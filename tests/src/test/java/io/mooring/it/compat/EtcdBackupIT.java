@@ -19,19 +19,15 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
-import io.mooring.cli.SnapshotCommand;
+import io.mooring.cli.Terminal;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Etcdctl;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,13 +57,11 @@ class EtcdBackupIT {
       hash = hash(client);
       save(etcd.clientPort(), backup);
     }
-    Set<String> engines = Set.copyOf(TestNode.engines().toList());
-    for (String engine : engines) {
+    for (String engine : TestNode.engines().toList()) {
       Path data = directory.resolve(engine);
-      PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
       List<String> words =
           List.of("restore", backup.toString(), "--data-dir=" + data, "--storage-engine=" + engine);
-      assertThat(SnapshotCommand.run(words, engines, out, out)).isZero();
+      new Terminal().output("snapshot", words);
       try (TestNode node = TestNode.start(data, engine);
           RawClient client = new RawClient(node.clientPort())) {
         assertThat(revisions(client)).as(engine + ", seed " + seed).isEqualTo(expected);

@@ -4,18 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.cli.CertCommand;
+import io.mooring.cli.Terminal;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Etcdctl;
 import io.mooring.testing.Etcdctl.Printed;
 import io.mooring.testing.Tools;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +29,9 @@ class TlsIT {
 
   /** Runs the command inside this process, which is faster. */
   private String cert(String... words) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
     List<String> arguments = new ArrayList<>(List.of(words));
     arguments.add("--dir=" + temp.resolve("certs"));
-    CertCommand.run(arguments, Instant.now(), new PrintStream(out, true, StandardCharsets.UTF_8));
-    return out.toString(StandardCharsets.UTF_8);
+    return new Terminal().output("cert", arguments);
   }
 
   /** Returns the flags in the output of {@code mooring cert}. */

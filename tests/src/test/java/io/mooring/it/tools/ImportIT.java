@@ -21,15 +21,11 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.testing.Seed;
-import io.mooring.cli.ImportCommand;
-import io.mooring.cli.SnapshotCommand;
+import io.mooring.cli.Terminal;
+import io.mooring.cli.importing.ImportCommand;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.RawClient;
-import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,12 +104,10 @@ class ImportIT {
 
   private static void copy(int port, Path data) {
     String backup = data + ".db";
-    PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
-    Set<String> engines = Set.copyOf(TestNode.engines().toList());
     List<String> save = List.of("save", backup, "--endpoints", "127.0.0.1:" + port);
-    assertThat(SnapshotCommand.run(save, engines, out, out)).isZero();
+    new Terminal().output("snapshot", save);
     List<String> restore = List.of("restore", backup, "--data-dir", data.toString());
-    assertThat(SnapshotCommand.run(restore, engines, out, out)).isZero();
+    new Terminal().output("snapshot", restore);
   }
 
   private void awaitEqual(ServerProcess move, int sourcePort, int targetPort) {

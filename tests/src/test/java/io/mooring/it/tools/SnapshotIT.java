@@ -10,7 +10,7 @@ import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.backup.bolt.BoltReader;
-import io.mooring.cli.SnapshotCommand;
+import io.mooring.cli.Terminal;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.compat.DifferentialIT;
 import io.mooring.member.HashKvTest;
@@ -19,13 +19,10 @@ import io.mooring.testing.RandomHistory;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,9 +76,8 @@ class SnapshotIT {
   void aSnapshotNamesNoVersion() throws IOException {
     Path snapshot = temp.resolve("snapshot.db");
     try (TestNode mooring = TestNode.start(temp.resolve("mooring"), "memory")) {
-      PrintStream quiet = new PrintStream(OutputStream.nullOutputStream());
       String endpoint = "--endpoints=127.0.0.1:" + mooring.clientPort();
-      SnapshotCommand.run(List.of("save", snapshot.toString(), endpoint), Set.of(), quiet, quiet);
+      new Terminal().output("snapshot save", snapshot.toString(), endpoint);
     }
     List<String> names = new ArrayList<>();
     try (BoltReader database = BoltReader.open(snapshot)) {

@@ -1,0 +1,83 @@
+package io.mooring.cli;
+
+import io.mooring.cli.cert.CertCommand;
+import io.mooring.cli.cluster.ClusterCommand;
+import io.mooring.cli.cluster.DemoCommand;
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Parser;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.importing.ImportCommand;
+import io.mooring.cli.inspect.AuthCommand;
+import io.mooring.cli.inspect.HealthCommand;
+import io.mooring.cli.snapshot.SnapshotCommand;
+import io.mooring.config.ConfigException;
+import io.mooring.config.Nearest;
+import java.util.List;
+import picocli.CommandLine;
+
+/** All commands beside the start of a member. */
+@CommandLine.Command(
+    name = "mooring",
+    customSynopsis = {"mooring [start] [flags]", "       mooring COMMAND ..."},
+    description =
+        "Without a command, or with start, this starts one member of a strongly consistent"
+            + " key-value store that speaks etcd's v3 API.",
+    footer = "mooring help COMMAND explains a command, and mooring --help the flags of a member.")
+public final class Commands {
+
+  /** In the order of the help. */
+  private static final List<Class<?>> ALL =
+      List.of(
+          HealthCommand.class,
+          DemoCommand.class,
+          ClusterCommand.class,
+          ConfigCommand.class,
+          CertCommand.class,
+          AuthCommand.class,
+          SnapshotCommand.class,
+          ImportCommand.class,
+          BenchCommand.class,
+          SimCommand.class,
+          CompletionCommand.class,
+          VersionCommand.class,
+          HelpCommand.class,
+          RehearseCommand.class);
+
+  private Commands() {}
+
+  /**
+   * Parses a command line and runs its command.
+   *
+   * @param words begin with the name of the command
+   * @return as {@link Command#run}, whose exceptions pass
+   */
+  public static int run(List<String> words, Invocation invocation) {
+    return Parser.parse(model(words.get(0)), words).run(invocation);
+  }
+
+  /** Returns the model of the whole program. */
+  static CommandLine model() {
+    return Parser.model(new Commands(), ALL);
+  }
+
+  /**
+   * Returns the model of a program with only one command, which is much quicker to build.
+   *
+   * @throws UsageException if there is no such command
+   */
+  static CommandLine model(String name) {
+    for (Class<?> command : ALL) {
+      if (nameOf(command).equals(name)) {
+        return Parser.model(new Commands(), List.of(command));
+      }
+    }
+    String hint = Nearest.hint(name, ALL.stream().map(Commands::nameOf).toList(), "");
+    throw UsageException.invalid(
+        "unknown command " + ConfigException.quote(name) + hint + " (see mooring help)");
+  }
+
+  private static String nameOf(Class<?> command) {
+    return command.getAnnotation(CommandLine.Command.class).name();
+  }
+}

@@ -1,0 +1,58 @@
+package io.mooring.cli;
+
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.UsageException;
+import io.mooring.config.Flag;
+import io.mooring.config.FlagCatalogue;
+import java.util.List;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring completion}. */
+@CommandLine.Command(
+    name = "completion",
+    description = {
+      "Prints a script with which bash and zsh complete commands and flags.",
+      "",
+      "Put this line into ~/.bashrc or ~/.zshrc:",
+      "",
+      "  source <(mooring completion)"
+    })
+final class CompletionCommand implements Command {
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "SHELL",
+      description = "bash or zsh; one script serves both")
+  private String shell = "bash";
+
+  @Override
+  public int run(Invocation invocation) {
+    if (!List.of("bash", "zsh").contains(shell)) {
+      throw UsageException.invalid("completion", shell, "must be bash or zsh");
+    }
+    CommandLine program = Commands.model().addSubcommand("start", CommandSpec.create());
+    complete(program);
+    invocation.out().print(AutoComplete.bash("mooring", program));
+    return 0;
+  }
+
+  /** Adds the options that picocli does not parse: the help, and the flags of the server. */
+  private static void complete(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    spec.addOption(OptionSpec.builder("--help").build());
+    if (List.of("mooring", "mooring start", "mooring config show").contains(spec.qualifiedName())) {
+      for (Flag flag : FlagCatalogue.instance().all()) {
+        if (flag.treatment() == Flag.Treatment.HONOURED) {
+          Class<?> type = flag.kind() == Flag.Kind.SWITCH ? boolean.class : String.class;
+          spec.addOption(OptionSpec.builder("--" + flag.name()).type(type).build());
+        }
+      }
+    }
+    command.getSubcommands().values().forEach(CompletionCommand::complete);
+  }
+}

@@ -1,0 +1,39 @@
+package io.mooring.cli;
+
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Parser;
+import io.mooring.cli.command.UsageException;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring help}. */
+@CommandLine.Command(name = "help", description = "Lists the commands, or explains one.")
+final class HelpCommand implements Command {
+
+  @Parameters(
+      paramLabel = "COMMAND",
+      description = "such as cert or snapshot save; start for the flags of a member")
+  private List<String> names = new ArrayList<>();
+
+  @Override
+  public int run(Invocation invocation) {
+    if (names.equals(List.of("start"))) {
+      invocation.out().print(Parser.help(Commands.model()) + "\n" + ServerHelp.text());
+      return 0;
+    }
+    CommandLine command = names.isEmpty() ? Commands.model() : Commands.model(names.get(0));
+    for (String name : names) {
+      CommandLine next = command.getSubcommands().get(name);
+      if (next == null) {
+        throw UsageException.invalid(
+            "help", name, "is no command of " + command.getCommandSpec().qualifiedName());
+      }
+      command = next;
+    }
+    invocation.out().print(Parser.help(command));
+    return 0;
+  }
+}

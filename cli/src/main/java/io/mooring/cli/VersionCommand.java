@@ -1,0 +1,19 @@
+package io.mooring.cli;
+
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.process.Program;
+import picocli.CommandLine;
+
+/** The command {@code mooring version}, which prints what {@code mooring --version} does. */
+@CommandLine.Command(
+    name = "version",
+    description = "Prints the versions of Mooring, its API and Java, and the storage engines.")
+final class VersionCommand implements Command {
+
+  @Override
+  public int run(Invocation invocation) {
+    invocation.out().print(Program.versions());
+    return 0;
+  }
+}

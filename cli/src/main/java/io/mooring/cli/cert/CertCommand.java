@@ -1,0 +1,164 @@
+package io.mooring.cli.cert;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.net.tls.TlsException;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands of {@code mooring cert}, which work on a {@link CertDirectory}. */
+@CommandLine.Command(
+    name = "cert",
+    description = {
+      "Makes and renews certificates for TLS.",
+      "",
+      "It prints the flags that use them. Only renew overwrites files."
+    },
+    subcommands = {CertCommand.Member.class, CertCommand.Client.class, CertCommand.Renew.class})
+public final class CertCommand {
+
+  private static final int MAX_DAYS = 3_650;
+
+  /** What the three have in common. */
+  abstract static class Action implements Command {
+
+    @Option(
+        names = "--dir",
+        paramLabel = "DIRECTORY",
+        description = "where everything is kept [certs]")
+    private Path root = Path.of("certs");
+
+    @Option(
+        names = "--ca-dir",
+        paramLabel = "DIRECTORY",
+        description = "where the keys of the CAs are kept [authority, in --dir]")
+    private @Nullable Path cas;
+
+    @Option(
+        names = "--days",
+        paramLabel = "N",
+        description = "how long the certificates are valid, 1 to " + MAX_DAYS + " [365]")
+    private String days = "365";
+
+    abstract void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+        throws IOException;
+
+    @Override
+    public int run(Invocation invocation) {
+      CertDirectory directory =
+          new CertDirectory(root, cas == null ? root.resolve(CertDirectory.AUTHORITY) : cas);
+      Duration validity = Duration.ofDays(Values.number("days", days, 1, MAX_DAYS));
+      try {
+        run(directory, invocation.clock().instant(), validity, invocation.out());
+        return 0;
+      } catch (IOException e) {
+        throw new StartException("cert: " + e);
+      } catch (TlsException e) {
+        throw new StartException("cert: " + e.value() + ": " + e.rule());
+      }
+    }
+  }
+
+  @CommandLine.Command(
+      name = "member",
+      description = {
+        "Makes certificates for the client URLs and peer URLs of members.",
+        "",
+        "The first call also makes the CAs that sign them."
+      })
+  static final class Member extends Action {
+
+    @Parameters(
+        arity = "1..*",
+        paramLabel = "NAME=HOST[,HOST...]",
+        description = "a member, and the names or IP addresses by which others reach it")
+    private List<String> members = new ArrayList<>();
+
+    @Override
+    void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+        throws IOException {
+      new CertIssuer(directory, subjects(members, true), now, validity, out).members();
+    }
+  }
+
+  @CommandLine.Command(name = "client", description = "Makes certificates for clients.")
+  static final class Client extends Action {
+
+    @Parameters(
+        arity = "1..*",
+        paramLabel = "NAME",
+        description = "a client; with --client-cert-auth this is its user")
+    private List<String> names = new ArrayList<>();
+
+    @Option(names = "--new-ca", description = "makes the CA, before there is any member")
+    private boolean newCa;
+
+    @Override
+    void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+        throws IOException {
+      new CertIssuer(directory, subjects(names, false), now, validity, out).clients(newCa);
+    }
+  }
+
+  @CommandLine.Command(name = "renew", description = "Extends certificates. Their keys stay.")
+  static final class Renew extends Action {
+
+    @Parameters(paramLabel = "NAME", description = "a member or a client [all]")
+    private List<String> names = new ArrayList<>();
+
+    @Override
+    void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+        throws IOException {
+      new CertRenewal(directory, now, validity).run(subjects(names, false).keySet(), out);
+    }
+  }
+
+  /** Returns the names, with the hosts of members. */
+  private static Map<String, List<String>> subjects(List<String> words, boolean member) {
+    Map<String, List<String>> subjects = new LinkedHashMap<>();
+    for (String word : words) {
+      int equals = word.indexOf('=');
+      String name = equals < 0 ? word : word.substring(0, equals);
+      if (!name.matches("[\\w.@-]*\\w[\\w.@-]*")
+          || name.equals(CertDirectory.AUTHORITY)
+          || name.equals(CertDirectory.CLIENTS)) {
+        throw UsageException.invalid(
+            "cert",
+            name,
+            "must have only letters, digits and -_.@, and not be authority or clients");
+      }
+      if (member == equals < 0) {
+        throw UsageException.invalid(
+            "cert", word, member ? "must be NAME=HOST[,HOST...]" : "must be a name alone");
+      }
+      if (subjects.put(name, member ? hosts(word.substring(equals + 1)) : List.of()) != null) {
+        throw UsageException.invalid("cert", name, "is given twice");
+      }
+    }
+    return subjects;
+  }
+
+  private static List<String> hosts(String text) {
+    List<String> hosts = List.of(text.split(",", -1));
+    for (String host : hosts) {
+      if (!host.matches("[\\w.-]+|[0-9a-fA-F:.]+")) {
+        throw UsageException.invalid("cert", host, "must be a host name or an IP address");
+      }
+    }
+    return hosts;
+  }
+}

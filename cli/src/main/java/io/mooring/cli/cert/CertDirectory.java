@@ -1,0 +1,108 @@
+package io.mooring.cli.cert;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.base.StartException;
+import io.mooring.net.tls.CertificateAuthority;
+import io.mooring.net.tls.CertifiedKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The files of {@code mooring cert}. There are two CAs: one for clients and the URLs that they use,
+ * one for the members among themselves. So a client's certificate is of no use on a peer URL.
+ *
+ * <pre>
+ *   certs/authority/     the keys of both CAs, unless they are kept elsewhere
+ *   certs/m1/            what member m1 needs
+ *   certs/clients/ann/   what the client ann needs
+ * </pre>
+ *
+ * @param root the directory {@code certs}
+ * @param cas the directory of the CAs
+ */
+record CertDirectory(Path root, Path cas) {
+
+  static final String AUTHORITY = "authority";
+  static final String CLIENTS = "clients";
+  static final String CLIENT_CA = "client-ca";
+  static final String PEER_CA = "peer-ca";
+  static final Duration CA_VALIDITY = Duration.ofDays(3_650);
+
+  Path member(String name) {
+    return root.resolve(name);
+  }
+
+  Path client(String name) {
+    return root.resolve(CLIENTS).resolve(name);
+  }
+
+  /** Returns the directories of all members and clients. */
+  List<Path> subjects() throws IOException {
+    return Stream.concat(list(root).stream(), list(root.resolve(CLIENTS)).stream())
+        .filter(directory -> Files.exists(directory.resolve(CLIENT_CA + ".crt")))
+        .filter(directory -> !Files.exists(directory.resolve(CLIENT_CA + ".key")))
+        .toList();
+  }
+
+  private static List<Path> list(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.sorted().toList();
+    }
+  }
+
+  Path caCertificate(String ca) {
+    return cas.resolve(ca + ".crt");
+  }
+
+  private Path caKey(String ca) {
+    return cas.resolve(ca + ".key");
+  }
+
+  boolean hasCa(String ca) {
+    return Files.exists(caCertificate(ca)) || Files.exists(caKey(ca));
+  }
+
+  /**
+   * Reads a CA, also one that has expired.
+   *
+   * @throws StartException if it is not there
+   */
+  CertificateAuthority readCa(String ca) {
+    if (!hasCa(ca)) {
+      throw new StartException(
+          ("cert: there is no CA in %s; run this where \"mooring cert member\" was run, or name the"
+                  + " place with --dir or --ca-dir")
+              .formatted(cas.toAbsolutePath()));
+    }
+    Instant begin = CertifiedKey.readCertificate(caCertificate(ca)).getNotBefore().toInstant();
+    return new CertificateAuthority(CertifiedKey.read(caCertificate(ca), caKey(ca), begin));
+  }
+
+  /** Refuses to create a CA beside certificates that another one has signed. */
+  void checkCreatable(String ca) throws IOException {
+    boolean lost =
+        subjects().stream().anyMatch(subject -> Files.exists(subject.resolve(ca + ".crt")))
+            || (!Files.exists(cas) && !list(root).isEmpty());
+    if (!hasCa(ca) && lost) {
+      throw new StartException(
+          ("cert: %s is missing, whose keys have signed the others in %s; put it back, or use"
+                  + " --ca-dir or --dir")
+              .formatted(Files.exists(cas) ? caKey(ca) : cas, root));
+    }
+  }
+
+  CertificateAuthority createCa(String ca, Instant now) throws IOException {
+    Files.createDirectories(cas, OwnerOnly.DIRECTORY);
+    CertificateAuthority created = CertificateAuthority.create("mooring " + ca, now, CA_VALIDITY);
+    created.key().write(caCertificate(ca), caKey(ca));
+    return created;
+  }
+}

@@ -1,0 +1,168 @@
+package io.mooring.cli.cert;
+
+import static io.mooring.cli.cert.CertDirectory.CLIENT_CA;
+import static io.mooring.cli.cert.CertDirectory.PEER_CA;
+
+import io.mooring.base.OwnerOnly;
+import io.mooring.base.StartException;
+import io.mooring.net.tls.CertificateAuthority;
+import io.mooring.net.tls.CertificateAuthority.Use;
+import io.mooring.net.tls.CertifiedKey;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Makes new certificates in a {@link CertDirectory}, and prints the flags that use them. */
+final class CertIssuer {
+
+  /** A member also serves the clients on its own machine. */
+  private static final List<String> LOCAL_HOSTS = List.of("localhost", "127.0.0.1", "::1");
+
+  private final CertDirectory directory;
+  private final Map<String, List<String>> subjects;
+  private final Instant now;
+  private final Duration validity;
+  private final PrintStream out;
+
+  /**
+   * Prepares the certificates.
+   *
+   * @param subjects names, with the hosts of members
+   * @param now begin of their validity
+   */
+  CertIssuer(
+      CertDirectory directory,
+      Map<String, List<String>> subjects,
+      Instant now,
+      Duration validity,
+      PrintStream out) {
+    this.directory = directory;
+    this.subjects = subjects;
+    this.now = now;
+    this.validity = validity;
+    this.out = out;
+  }
+
+  void members() throws IOException {
+    List<Path> made = newDirectories(directory::member);
+    directory.checkCreatable(CLIENT_CA);
+    directory.checkCreatable(PEER_CA);
+    CertificateAuthority clients = ca(CLIENT_CA, true);
+    CertificateAuthority peers = ca(PEER_CA, true);
+    for (Map.Entry<String, List<String>> member : subjects.entrySet()) {
+      String name = member.getKey();
+      List<String> hosts = member.getValue();
+      Path target = directory.member(name);
+      Files.createDirectories(target, OwnerOnly.DIRECTORY);
+      List<String> clientHosts =
+          Stream.concat(hosts.stream(), LOCAL_HOSTS.stream()).distinct().toList();
+      clients
+          .issue(name, clientHosts, Use.SERVER, now, validity)
+          .write(target.resolve("server.crt"), target.resolve("server.key"));
+      peers
+          .issue(name, hosts, Use.PEER, now, validity)
+          .write(target.resolve("peer.crt"), target.resolve("peer.key"));
+      writeAuthority(clients, target, CLIENT_CA);
+      writeAuthority(peers, target, PEER_CA);
+    }
+    print(made, "member");
+    out.println(
+        "Start each member with https in all its URLs, and with the files of its directory:");
+    for (Path target : made) {
+      out.println();
+      out.print(memberFlags(target));
+    }
+    out.println();
+    out.println("Clients need certificates, too: mooring cert client NAME");
+  }
+
+  private static String memberFlags(Path target) {
+    return """
+      --cert-file %1$s/server.crt --key-file %1$s/server.key \\
+      --trusted-ca-file %1$s/client-ca.crt --client-cert-auth \\
+      --peer-cert-file %1$s/peer.crt --peer-key-file %1$s/peer.key \\
+      --peer-trusted-ca-file %1$s/peer-ca.crt --peer-client-cert-auth
+    """
+        .formatted(target);
+  }
+
+  /** No existing member would accept a client of a new CA, so that must be asked for. */
+  void clients(boolean newCa) throws IOException {
+    List<Path> made = newDirectories(directory::client);
+    directory.checkCreatable(CLIENT_CA);
+    CertificateAuthority clients = ca(CLIENT_CA, newCa);
+    for (String name : subjects.keySet()) {
+      Path target = directory.client(name);
+      Files.createDirectories(target, OwnerOnly.DIRECTORY);
+      clients
+          .issue(name, List.of(), Use.CLIENT, now, validity)
+          .write(target.resolve("client.crt"), target.resolve("client.key"));
+      writeAuthority(clients, target, CLIENT_CA);
+    }
+    print(made, "client");
+    out.println("Use them with https in the endpoints:");
+    for (Path target : made) {
+      out.println();
+      out.print(
+          """
+            etcdctl --cacert %1$s/client-ca.crt --cert %1$s/client.crt --key %1$s/client.key
+          """
+              .formatted(target));
+    }
+  }
+
+  private void print(List<Path> made, String kind) {
+    for (Path target : made) {
+      out.println(
+          "made %s for %s %s, valid for %d days"
+              .formatted(target, kind, target.getFileName(), validity.toDays()));
+    }
+    out.println(
+        "keep %s in a safe place: its keys sign more certificates".formatted(directory.cas()));
+    out.println();
+  }
+
+  /** Returns the directories of all names, which must not exist yet. */
+  private List<Path> newDirectories(Function<String, Path> place) {
+    List<Path> targets = subjects.keySet().stream().map(place).toList();
+    for (Path target : targets) {
+      if (Files.exists(target)) {
+        throw new StartException(
+            "cert: %s exists already; use \"mooring cert renew\", or move it away for new keys"
+                .formatted(target));
+      }
+    }
+    return targets;
+  }
+
+  private CertificateAuthority ca(String name, boolean mayCreate) throws IOException {
+    if (mayCreate && !directory.hasCa(name)) {
+      CertificateAuthority created = directory.createCa(name, now);
+      out.println(
+          "made a new CA, %s: no existing cluster accepts what it signs"
+              .formatted(directory.caCertificate(name).toAbsolutePath()));
+      return created;
+    }
+    CertificateAuthority ca = directory.readCa(name);
+    Instant end = ca.key().certificate().getNotAfter().toInstant();
+    if (now.isAfter(end)) {
+      throw new StartException(
+          "cert: %s has expired at %s; use \"mooring cert renew\" first"
+              .formatted(directory.caCertificate(name), end));
+    }
+    return ca;
+  }
+
+  private static void writeAuthority(CertificateAuthority authority, Path target, String name)
+      throws IOException {
+    CertifiedKey.write(
+        target.resolve(name + ".crt"), CertifiedKey.pem(authority.key().certificate()));
+  }
+}

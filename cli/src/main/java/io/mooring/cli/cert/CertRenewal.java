@@ -1,0 +1,139 @@
+package io.mooring.cli.cert;
+
+import io.mooring.base.StartException;
+import io.mooring.net.tls.CertificateAuthority;
+import io.mooring.net.tls.CertifiedKey;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The command {@code mooring cert renew}. Keys and names stay, so each certificate can be replaced
+ * by itself while its member runs. A CA that would expire before the new certificates is renewed in
+ * the same way; what it has signed stays valid.
+ */
+final class CertRenewal {
+
+  /** The CA of each file of a member or client. */
+  private static final Map<String, String> ISSUERS =
+      new TreeMap<>(
+          Map.of(
+              "server.crt", CertDirectory.CLIENT_CA,
+              "client.crt", CertDirectory.CLIENT_CA,
+              "peer.crt", CertDirectory.PEER_CA));
+
+  private final CertDirectory directory;
+  private final Instant now;
+  private final Duration validity;
+  private final Map<String, CertificateAuthority> cas = new HashMap<>();
+
+  /** The new texts of files. None is written until all are known. */
+  private final Map<Path, String> changes = new LinkedHashMap<>();
+
+  CertRenewal(CertDirectory directory, Instant now, Duration validity) {
+    this.directory = directory;
+    this.now = now;
+    this.validity = validity;
+  }
+
+  /**
+   * Renews certificates.
+   *
+   * @param names of members and clients; empty for all
+   */
+  void run(Set<String> names, PrintStream out) throws IOException {
+    for (Path subject : select(names)) {
+      for (Map.Entry<String, String> file : ISSUERS.entrySet()) {
+        if (Files.exists(subject.resolve(file.getKey()))) {
+          renew(subject.resolve(file.getKey()), file.getValue());
+        }
+      }
+    }
+    for (Map.Entry<Path, String> change : changes.entrySet()) {
+      replace(change.getKey(), change.getValue());
+      Instant end = CertifiedKey.readCertificate(change.getKey()).getNotAfter().toInstant();
+      out.println("renewed " + change.getKey() + ", valid until " + end);
+    }
+    out.println();
+    out.println("Copy these files to where they are used. Members reload them without a restart.");
+  }
+
+  private List<Path> select(Set<String> names) throws IOException {
+    List<Path> all = directory.subjects();
+    for (String name : names) {
+      if (all.stream().noneMatch(subject -> subject.endsWith(name))) {
+        throw nothing("member or client " + name);
+      }
+    }
+    if (all.isEmpty()) {
+      throw nothing("certificate");
+    }
+    return all.stream()
+        .filter(subject -> names.isEmpty() || names.stream().anyMatch(subject::endsWith))
+        .toList();
+  }
+
+  private StartException nothing(String what) {
+    return new StartException(
+        "cert: there is no %s in %s (see --dir)"
+            .formatted(what, directory.root().toAbsolutePath()));
+  }
+
+  private void renew(Path file, String caName) throws IOException {
+    CertificateAuthority ca = cas.computeIfAbsent(caName, this::readCa);
+    X509Certificate old = CertifiedKey.readCertificate(file);
+    if (!ca.hasSigned(old)) {
+      throw new StartException(
+          "cert: %s was not signed by %s; name its CA with --ca-dir"
+              .formatted(file, directory.caCertificate(caName)));
+    }
+    changes.put(file, CertifiedKey.pem(ca.renew(old, now, validity)));
+    Path copy = file.resolveSibling(caName + ".crt");
+    if (Files.exists(copy)) {
+      X509Certificate trusted = CertifiedKey.readCertificate(copy);
+      X509Certificate current = ca.key().certificate();
+      if (trusted.getPublicKey().equals(current.getPublicKey()) && !trusted.equals(current)) {
+        // Other CAs may have been appended.
+        String text = Files.readString(copy);
+        changes.put(copy, text.replace(CertifiedKey.pem(trusted), CertifiedKey.pem(current)));
+      }
+    }
+  }
+
+  private CertificateAuthority readCa(String name) {
+    CertificateAuthority ca = directory.readCa(name);
+    X509Certificate old = ca.key().certificate();
+    if (old.getNotAfter().toInstant().isAfter(now.plus(validity))) {
+      return ca;
+    }
+    X509Certificate renewed = ca.renew(old, now, CertDirectory.CA_VALIDITY);
+    changes.put(directory.caCertificate(name), CertifiedKey.pem(renewed));
+    return new CertificateAuthority(new CertifiedKey(ca.key().key(), List.of(renewed)));
+  }
+
+  /** A member may read the file at any moment, and must still be allowed to. */
+  private static void replace(Path file, String text) throws IOException {
+    Path real = file.toRealPath();
+    Path next = real.resolveSibling(real.getFileName() + ".new");
+    Files.copy(real, next, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
+    Files.writeString(
+        next,
+        text,
+        StandardOpenOption.WRITE,
+        StandardOpenOption.TRUNCATE_EXISTING,
+        StandardOpenOption.SYNC);
+    Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
+  }
+}

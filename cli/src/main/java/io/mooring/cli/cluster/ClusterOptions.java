@@ -1,0 +1,130 @@
+package io.mooring.cli.cluster;
+
+import io.mooring.base.Check;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.cli.process.Program;
+import io.mooring.config.ConfigException;
+import io.mooring.config.Flag;
+import io.mooring.config.FlagCatalogue;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The options of a new cluster, for {@code cluster start} and {@code demo}. A mixin of picocli. */
+@CommandLine.Command(
+    footer = "What follows -- are flags of the server (see mooring --help), for every member.")
+final class ClusterOptions {
+
+  private static final int NODES = 3;
+
+  /** Number of members; 0 if not given. */
+  private int nodes;
+
+  /** One engine for all members, or one for each; empty if not given. */
+  private List<String> engines = List.of();
+
+  private @Nullable Integer portOffset;
+  private List<String> flags = List.of();
+
+  @Parameters(hidden = true)
+  private List<String> arguments = new ArrayList<>();
+
+  @Option(
+      names = "--nodes",
+      order = 1,
+      paramLabel = "N",
+      description = "how many members, 1 to " + LocalCluster.MAX_MEMBERS + " [" + NODES + "]")
+  void nodes(String text) {
+    nodes = (int) Values.number("nodes", text, 1, LocalCluster.MAX_MEMBERS);
+  }
+
+  @Option(
+      names = "--storage-engine",
+      order = 2,
+      paramLabel = "ENGINE,...",
+      description =
+          "one engine for all members, or one for each: memory,lmdb,rocksdb starts three members"
+              + " [the server's default]")
+  void engines(String text) {
+    Set<String> known = Program.engineNames();
+    engines = List.of(text.split(",", -1));
+    for (String engine : engines) {
+      if (!known.contains(engine)) {
+        throw UsageException.invalid(
+            "storage-engine", engine, "must be one of " + String.join(", ", known));
+      }
+    }
+  }
+
+  @Option(
+      names = "--port-offset",
+      order = 3,
+      paramLabel = "N",
+      description = "added to every port, 0 to " + LocalCluster.MAX_PORT_OFFSET + " [0]")
+  void portOffset(String text) {
+    portOffset = (int) Values.number("port-offset", text, 0, LocalCluster.MAX_PORT_OFFSET);
+  }
+
+  /** Keeps the words after {@code --}, and returns those before it. */
+  List<String> takeServerFlags(List<String> words) {
+    int end = words.indexOf("--");
+    flags = end < 0 ? List.of() : words.subList(end + 1, words.size());
+    return end < 0 ? words : words.subList(0, end);
+  }
+
+  /** Returns the cluster that the options describe, with defaults for what they leave open. */
+  LocalCluster cluster(Path directory) {
+    refuseExtra(arguments, 0);
+    return new LocalCluster(
+        directory, engineOfEachMember(), portOffset == null ? 0 : portOffset, flags);
+  }
+
+  /** An extra word has exit code 1, as for the server; picocli's own refusal would have 2. */
+  static void refuseExtra(List<String> arguments, int expected) {
+    if (arguments.size() > expected) {
+      throw UsageException.invalid(
+          "unexpected argument " + ConfigException.quote(arguments.get(expected)));
+    }
+  }
+
+  private List<String> engineOfEachMember() {
+    int size = nodes != 0 ? nodes : engines.size() > 1 ? engines.size() : NODES;
+    if (engines.size() <= 1) {
+      return Collections.nCopies(size, engines.isEmpty() ? defaultEngine() : engines.get(0));
+    }
+    if (engines.size() != size) {
+      throw UsageException.invalid(
+          "storage-engine: " + engines.size() + " engines for " + size + " members");
+    }
+    return engines;
+  }
+
+  private static String defaultEngine() {
+    Flag flag = FlagCatalogue.instance().find("storage-engine");
+    return Check.present(flag, "no flag storage-engine").defaultValue();
+  }
+
+  /** Describes how a cluster differs from the options that were given; null if it does not. */
+  @Nullable String difference(LocalCluster existing) {
+    boolean hasEngines = nodes != 0 || !engines.isEmpty();
+    if (hasEngines && !existing.engines().equals(engineOfEachMember())) {
+      return "of %d members (%s)"
+          .formatted(existing.engines().size(), String.join(",", existing.engines()));
+    }
+    if (portOffset != null && portOffset != existing.portOffset()) {
+      return "with --port-offset %d, not %d".formatted(existing.portOffset(), portOffset);
+    }
+    if (!flags.isEmpty() && !flags.equals(existing.flags())) {
+      return "whose members have the flags (%s), not (%s)"
+          .formatted(String.join(" ", existing.flags()), String.join(" ", flags));
+    }
+    return null;
+  }
+}

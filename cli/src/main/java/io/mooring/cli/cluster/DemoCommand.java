@@ -1,0 +1,36 @@
+package io.mooring.cli.cluster;
+
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.process.Signals;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+
+/** The command {@code mooring demo}, which runs a {@link Demo} until a signal stops it. */
+@CommandLine.Command(
+    name = "demo",
+    customSynopsis = "mooring demo [OPTIONS] [-- FLAGS]",
+    description = {
+      "Runs a cluster inside one process, with a service registry in use.",
+      "",
+      "Its services keep their leases alive, come and go. Clients connect to 2379, 22379, 32379 ..."
+          + " Ctrl-C ends it and deletes its data."
+    })
+public final class DemoCommand implements Command {
+
+  @Mixin private ClusterOptions options = new ClusterOptions();
+
+  @Override
+  public List<String> takeServerFlags(List<String> words) {
+    return options.takeServerFlags(words);
+  }
+
+  @Override
+  public int run(Invocation invocation) {
+    Signals.exitWithStatusZero();
+    Demo demo = Demo.start(options, invocation.out());
+    Runtime.getRuntime().addShutdownHook(new Thread(demo::close, "shutdown"));
+    return RUNNING;
+  }
+}

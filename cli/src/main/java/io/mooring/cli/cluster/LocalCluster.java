@@ -1,0 +1,129 @@
+package io.mooring.cli.cluster;
+
+import io.mooring.base.StartException;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A cluster on this machine. The file {@code cluster.properties} in its directory stores these
+ * values, so that later commands need only the directory.
+ *
+ * @param engines engine of each member
+ * @param portOffset added to every port
+ * @param flags further flags of the server, for every member
+ */
+record LocalCluster(Path directory, List<String> engines, int portOffset, List<String> flags) {
+
+  /** A seventh member would need ports above 65535. */
+  static final int MAX_MEMBERS = 6;
+
+  /** The highest port of the sixth member, 62380, must stay below 65536. */
+  static final int MAX_PORT_OFFSET = 3_000;
+
+  private static final String FILE = "cluster.properties";
+  private static final String SEPARATOR = "\n";
+
+  /** All members in the order of their numbers. */
+  List<LocalMember> members() {
+    return IntStream.rangeClosed(1, engines.size()).mapToObj(this::member).toList();
+  }
+
+  /** Returns the member with a number, from 1. */
+  LocalMember member(int number) {
+    return new LocalMember(number, portOffset, engines.get(number - 1), directory);
+  }
+
+  /**
+   * Returns shell lines that make etcdctl use all members unless a command passes {@code
+   * --endpoints}. Setting {@code ETCDCTL_ENDPOINTS} would not work: while it is set, etcdctl
+   * refuses every command with that flag.
+   */
+  String shellLines() {
+    String endpoints =
+        members().stream().map(LocalMember::clientUrl).collect(Collectors.joining(","));
+    return """
+    export ETCDCTL_API=3; unset ETCDCTL_ENDPOINTS
+    etcdctl() { case " $*" in *" --endpoints"*) ;; *) set -- --endpoints=%s "$@" ;; esac; \
+    command etcdctl "$@"; }
+    """
+        .formatted(endpoints);
+  }
+
+  /** Returns the arguments that start a member. */
+  List<String> arguments(LocalMember member) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "start",
+                "--name=" + member.name(),
+                "--data-dir=" + member.dataDirectory(),
+                "--storage-engine=" + member.engine(),
+                "--listen-client-urls=" + member.clientUrl(),
+                "--advertise-client-urls=" + member.clientUrl(),
+                "--listen-peer-urls=" + member.peerUrl(),
+                "--initial-advertise-peer-urls=" + member.peerUrl(),
+                "--initial-cluster=" + initialCluster(),
+                "--initial-cluster-token=mooring-cluster",
+                "--initial-cluster-state=new"));
+    arguments.addAll(flags);
+    return arguments;
+  }
+
+  private String initialCluster() {
+    return members().stream()
+        .map(member -> member.name() + "=" + member.peerUrl())
+        .collect(Collectors.joining(","));
+  }
+
+  /** Returns whether a directory contains a cluster. */
+  static boolean exists(Path directory) {
+    return Files.exists(directory.resolve(FILE));
+  }
+
+  /**
+   * Loads the cluster of a directory.
+   *
+   * @throws StartException when there is none
+   */
+  static LocalCluster load(Path directory) {
+    if (!exists(directory)) {
+      throw new StartException(
+          "cluster: no cluster in " + directory + "; begin with mooring cluster start");
+    }
+    Properties properties = new Properties();
+    try (Reader in = Files.newBufferedReader(directory.resolve(FILE))) {
+      properties.load(in);
+      return new LocalCluster(
+          directory,
+          List.of(properties.getProperty("engines").split(",")),
+          Integer.parseInt(properties.getProperty("port-offset")),
+          properties.getProperty("flags").lines().toList());
+    } catch (IOException | RuntimeException e) {
+      throw new StartException("cluster: " + directory.resolve(FILE) + ": cannot be read: " + e);
+    }
+  }
+
+  /** Creates the directory, and the file with these values. */
+  void save() {
+    Properties properties = new Properties();
+    properties.setProperty("engines", String.join(",", engines));
+    properties.setProperty("port-offset", Integer.toString(portOffset));
+    properties.setProperty("flags", String.join(SEPARATOR, flags));
+    try {
+      Files.createDirectories(directory);
+      try (Writer out = Files.newBufferedWriter(directory.resolve(FILE))) {
+        properties.store(out, "A cluster for trying things out: mooring cluster");
+      }
+    } catch (IOException e) {
+      throw new StartException("cluster: " + directory + ": cannot be written: " + e.getMessage());
+    }
+  }
+}

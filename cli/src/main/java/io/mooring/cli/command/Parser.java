@@ -1,0 +1,194 @@
+package io.mooring.cli.command;
+
+import io.mooring.config.ConfigException;
+import io.mooring.config.Nearest;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/**
+ * Turns the words of a command line into a {@link Command}, with picocli. Options are written as
+ * those of the server: {@code --name value}, {@code --name=value}, or both with one dash, and the
+ * last of several wins. Whatever picocli refuses becomes a {@link UsageException}.
+ */
+public final class Parser {
+
+  private static final int HELP_WIDTH = 100;
+  private static final int OPTION_WIDTH = 38;
+  private static final String END_OF_OPTIONS = "--";
+
+  /** What picocli gets in its place, since {@code --} may be a value. No argument has a NUL. */
+  private static final String DELIMITER = "\0";
+
+  private Parser() {}
+
+  /**
+   * Returns picocli's model of a program.
+   *
+   * @param program has the annotations of the whole program
+   * @param commands each is a {@link Command}, or a group that lists others as its subcommands
+   */
+  public static CommandLine model(Object program, List<Class<?>> commands) {
+    CommandLine root = new CommandLine(program);
+    commands.forEach(root::addSubcommand);
+    addLayout(root);
+    return root.setExpandAtFiles(false) // a key may begin with @
+        .setPosixClusteredShortOptionsAllowed(false)
+        .setOverwrittenOptionsAllowed(true)
+        .setAllowOptionsAsOptionParameters(true)
+        .setEndOfOptionsDelimiter(DELIMITER)
+        .setTrimQuotes(false)
+        .setUsageHelpWidth(HELP_WIDTH)
+        .setUsageHelpLongOptionsMaxWidth(OPTION_WIDTH);
+  }
+
+  private static void addLayout(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    spec.usageMessage()
+        .sortOptions(false)
+        .abbreviateSynopsis(true)
+        .synopsisSubcommandLabel("COMMAND")
+        .descriptionHeading("%n")
+        .parameterListHeading("%n")
+        .optionListHeading("%nOptions:%n")
+        .commandListHeading("%nCommands:%n")
+        .footerHeading(spec.usageMessage().footer().length == 0 ? "" : "%n");
+    command.getSubcommands().values().forEach(Parser::addLayout);
+  }
+
+  /** Returns the help of a command, without colors. */
+  public static String help(CommandLine command) {
+    String text = command.getUsageMessage(Ansi.OFF);
+    return text.lines().map(String::stripTrailing).collect(Collectors.joining("\n", "", "\n"));
+  }
+
+  /**
+   * Parses a command line.
+   *
+   * @param words begin with the name of a subcommand of {@code command}, if it has any
+   * @return the command with its arguments, or one that prints the help that was asked for
+   * @throws UsageException names the word that is wrong or missing
+   */
+  public static Command parse(CommandLine command, List<String> words) {
+    CommandLine next = words.isEmpty() ? null : command.getSubcommands().get(words.get(0));
+    if (next != null) {
+      return parse(next, words.subList(1, words.size()));
+    }
+    Command leaf = command.getCommand() instanceof Command found ? found : null;
+    List<String> own = leaf == null ? words : leaf.takeServerFlags(words);
+    int operands = own.indexOf(END_OF_OPTIONS);
+    List<String> options = operands < 0 ? words : words.subList(0, operands);
+    if (options.contains("--help") || options.contains("-h")) {
+      return invocation -> {
+        invocation.out().print(help(command));
+        return 0;
+      };
+    }
+    if (leaf == null) {
+      String names = String.join(", ", command.getSubcommands().keySet());
+      throw refusal(command, command.getCommandName() + " needs one of: " + names);
+    }
+    CommandSpec spec = command.getCommandSpec();
+    List<String> line = new ArrayList<>(List.of(name(spec).split(" ", -1)));
+    line.addAll(respell(spec, own));
+    try {
+      spec.root().commandLine().parseArgs(line.toArray(String[]::new));
+    } catch (ParameterException e) {
+      throw e.getCause() instanceof UsageException known ? known : refusal(command, describe(e));
+    }
+    return leaf;
+  }
+
+  /**
+   * Writes each option that has a value as {@code --name=value}, which picocli reads as Go does.
+   */
+  private static List<String> respell(CommandSpec spec, List<String> words) {
+    List<String> spelled = new ArrayList<>();
+    for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
+      String word = rest.next();
+      String[] parts = word.split("=", 2);
+      OptionSpec option = find(spec, parts[0]);
+      if (word.equals(END_OF_OPTIONS)) {
+        spelled.add(DELIMITER);
+        rest.forEachRemaining(spelled::add);
+      } else if (option == null) {
+        spelled.add(word);
+      } else if (option.typeInfo().isBoolean()) {
+        boolean on = parts.length == 1 || Values.isOn(bare(parts[0]), parts[1]);
+        spelled.add(option.longestName() + "=" + on);
+      } else if (parts.length == 2 || rest.hasNext()) {
+        spelled.add(option.longestName() + "=" + (parts.length == 2 ? parts[1] : rest.next()));
+      } else {
+        throw refusal(spec.commandLine(), "flag " + option.longestName() + " needs a value");
+      }
+    }
+    return spelled;
+  }
+
+  private static @Nullable OptionSpec find(CommandSpec spec, String word) {
+    if (!word.startsWith("-")) {
+      return null;
+    }
+    String name = bare(word);
+    return spec.optionsMap().get((name.length() == 1 ? "-" : "--") + name);
+  }
+
+  private static String bare(String option) {
+    return option.substring(option.startsWith("--") ? 2 : 1);
+  }
+
+  private static String describe(ParameterException failure) {
+    CommandSpec spec = failure.getCommandLine().getCommandSpec();
+    // A mistyped option also leaves a required one missing, and is the better hint.
+    List<String> unmatched = failure.getCommandLine().getUnmatchedArguments();
+    if (failure instanceof UnmatchedArgumentException e) {
+      unmatched = e.getUnmatched();
+    }
+    if (!unmatched.isEmpty()) {
+      return describeUnmatched(spec, unmatched.get(0));
+    }
+    if (failure instanceof MissingParameterException e) {
+      return name(spec)
+          + " needs "
+          + e.getMissing().stream().map(Parser::label).collect(Collectors.joining(" and "));
+    }
+    return String.valueOf(failure.getMessage());
+  }
+
+  private static String describeUnmatched(CommandSpec spec, String word) {
+    if (!word.startsWith("-")) {
+      return "unexpected argument " + ConfigException.quote(word);
+    }
+    String name = "--" + bare(word.split("=", 2)[0]); // the value may be a password
+    List<String> known =
+        spec.options().stream().filter(it -> !it.hidden()).map(OptionSpec::longestName).toList();
+    return "unknown flag " + name + Nearest.hint(name, known, "");
+  }
+
+  /** Returns the words that name a command, such as {@code snapshot save}. */
+  private static String name(CommandSpec spec) {
+    return spec.qualifiedName().substring(spec.root().name().length() + 1);
+  }
+
+  private static String label(ArgSpec argument) {
+    return argument instanceof OptionSpec option
+        ? option.longestName() + " " + option.paramLabel()
+        : argument.paramLabel();
+  }
+
+  private static UsageException refusal(CommandLine command, String reason) {
+    CommandSpec spec = command.getCommandSpec();
+    return new UsageException(
+        reason + " (see " + spec.qualifiedName() + " --help)", spec.exitCodeOnInvalidInput());
+  }
+}

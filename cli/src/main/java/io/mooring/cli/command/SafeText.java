@@ -1,0 +1,106 @@
+package io.mooring.cli.command;
+
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+
+/**
+ * Makes what others have stored safe to print: nothing in the result moves the cursor, changes a
+ * terminal's state, reorders the text or begins a line.
+ */
+public final class SafeText {
+
+  private static final HexFormat HEX = HexFormat.of();
+
+  private SafeText() {}
+
+  /**
+   * Returns bytes as one line. Printable UTF-8 stays as it is. Anything else is put in quotes as a
+   * whole, with the escapes of C: {@code "a\n\x00\xff"}. So is a text that begins with a quote, and
+   * therefore different bytes never look alike.
+   */
+  public static String of(byte[] bytes) {
+    StringBuilder escaped = new StringBuilder("\"");
+    boolean plain = bytes.length == 0 || bytes[0] != '"';
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    CharBuffer text = CharBuffer.allocate(bytes.length);
+    while (in.hasRemaining()) {
+      CoderResult result = decoder.decode(in, text.clear(), true);
+      plain &= escape(text.flip().toString(), escaped);
+      if (result.isError()) {
+        plain = false;
+        appendByte(in.get(), escaped);
+      }
+    }
+    return plain ? new String(bytes, StandardCharsets.UTF_8) : escaped.append('"').toString();
+  }
+
+  /** Returns a text as one line, as {@link #of(byte[])} does. */
+  public static String of(String text) {
+    return of(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Returns a message with its lines and tabs, and with escapes for what else cannot be shown. */
+  public static String message(String text) {
+    StringBuilder out = new StringBuilder();
+    text.codePoints()
+        .forEach(
+            c -> {
+              if (c == '\n' || c == '\t' || isPrintable(c)) {
+                out.appendCodePoint(c);
+              } else {
+                appendBytes(c, out);
+              }
+            });
+    return out.toString();
+  }
+
+  /** Appends a text as it stands between quotes, and returns whether all of it is printable. */
+  private static boolean escape(String text, StringBuilder out) {
+    boolean printable = true;
+    for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+      int c = text.codePointAt(at);
+      printable &= isPrintable(c);
+      switch (c) {
+        case '"', '\\' -> out.append('\\').append((char) c);
+        case '\n' -> out.append("\\n");
+        case '\r' -> out.append("\\r");
+        case '\t' -> out.append("\\t");
+        default -> {
+          if (isPrintable(c)) {
+            out.appendCodePoint(c);
+          } else {
+            appendBytes(c, out);
+          }
+        }
+      }
+    }
+    return printable;
+  }
+
+  /** Returns whether a terminal shows a character, rather than obeying it. */
+  public static boolean isPrintable(int codePoint) {
+    return switch (Character.getType(codePoint)) {
+      case Character.CONTROL,
+          Character.FORMAT,
+          Character.LINE_SEPARATOR,
+          Character.PARAGRAPH_SEPARATOR ->
+          false;
+      default -> true;
+    };
+  }
+
+  private static void appendBytes(int codePoint, StringBuilder out) {
+    for (byte part : Character.toString(codePoint).getBytes(StandardCharsets.UTF_8)) {
+      appendByte(part, out);
+    }
+  }
+
+  private static void appendByte(byte value, StringBuilder out) {
+    out.append("\\x").append(HEX.toHexDigits(value));
+  }
+}

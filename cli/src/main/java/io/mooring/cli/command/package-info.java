@@ -1,0 +1,8 @@
+/**
+ * What all commands share: their interface, their parser, their errors and the ways in which they
+ * print. Internal.
+ */
+@NullMarked
+package io.mooring.cli.command;
+
+import org.jspecify.annotations.NullMarked;

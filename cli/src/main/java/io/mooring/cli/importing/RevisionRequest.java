@@ -1,0 +1,105 @@
+package io.mooring.cli.importing;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.mvccpb.Event;
+import io.mooring.api.mvccpb.Event.EventType;
+import io.mooring.api.mvccpb.KeyValue;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Makes the request that repeats the changes of one revision in another store, in the same order.
+ * It is no larger than the one that made them, so the other store accepts it, too.
+ */
+final class RevisionRequest {
+
+  /**
+   * Operations side by side. A server counts those of all levels above an operation, up to 128, so
+   * 32 and six levels of 16 are possible.
+   */
+  static final int MAX_OPS = 32;
+
+  private static final int NESTED_OPS = 16;
+
+  private RevisionRequest() {}
+
+  /** Returns a put, a delete or a transaction. */
+  static Message of(List<Event> events) {
+    if (events.size() == 1) {
+      KeyValue change = events.get(0).getKv();
+      return isDelete(events.get(0)) ? delete(change) : put(change);
+    }
+    Set<ByteString> keys = new HashSet<>();
+    List<RequestOp> ops = new ArrayList<>();
+    for (Event event : events) {
+      keys.add(event.getKv().getKey());
+      ops.add(operation(event));
+    }
+    if (keys.size() < events.size()) {
+      // A key may be put and then deleted only by transactions of their own inside this one.
+      ops.replaceAll(op -> nested(List.of(op)));
+    }
+    while (ops.size() > MAX_OPS) {
+      List<RequestOp> groups = new ArrayList<>();
+      for (int i = 0; i < ops.size(); i += NESTED_OPS) {
+        groups.add(nested(ops.subList(i, Math.min(i + NESTED_OPS, ops.size()))));
+      }
+      ops = groups;
+    }
+    return TxnRequest.newBuilder().addAllSuccess(ops).build();
+  }
+
+  /**
+   * Returns whether a revision looks like the delete of a whole range. If the range has no other
+   * keys, one request with it has the same effect, and is much smaller.
+   */
+  static boolean deletesInOrder(List<Event> events) {
+    for (int i = 0; i < events.size(); i++) {
+      if (!isDelete(events.get(i)) || (i > 0 && !ascending(events.get(i - 1), events.get(i)))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean ascending(Event first, Event second) {
+    return ByteString.unsignedLexicographicalComparator()
+            .compare(first.getKv().getKey(), second.getKv().getKey())
+        < 0;
+  }
+
+  private static boolean isDelete(Event event) {
+    return event.getType() == EventType.DELETE;
+  }
+
+  /** Returns the operation that repeats one change. */
+  static RequestOp operation(Event event) {
+    RequestOp.Builder op = RequestOp.newBuilder();
+    return isDelete(event)
+        ? op.setRequestDeleteRange(delete(event.getKv())).build()
+        : op.setRequestPut(put(event.getKv())).build();
+  }
+
+  private static RequestOp nested(List<RequestOp> ops) {
+    return RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addAllSuccess(ops)).build();
+  }
+
+  private static PutRequest put(KeyValue change) {
+    return PutRequest.newBuilder()
+        .setKey(change.getKey())
+        .setValue(change.getValue())
+        .setLease(change.getLease())
+        .build();
+  }
+
+  private static DeleteRangeRequest delete(KeyValue change) {
+    return DeleteRangeRequest.newBuilder().setKey(change.getKey()).build();
+  }
+}

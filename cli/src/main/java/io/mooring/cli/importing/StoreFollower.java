@@ -1,0 +1,247 @@
+package io.mooring.cli.importing;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.mooring.api.etcdserverpb.Compare;
+import io.mooring.api.etcdserverpb.Compare.CompareResult;
+import io.mooring.api.etcdserverpb.Compare.CompareTarget;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.api.mvccpb.Event;
+import io.mooring.base.StartException;
+import io.mooring.cli.importing.RevisionWatch.Revision;
+import io.mooring.net.client.MemberConnection;
+import io.mooring.net.client.MemberException;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Lets a store, the target, repeat each change of another one, the source. Each revision of the
+ * source becomes one request to the target, which gives it the same number. Any other number shows
+ * that the target has another client.
+ */
+final class StoreFollower {
+
+  private static final long QUIET_MS = 500;
+  private static final long REPORT_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final long LOGIN_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  private final MemberConnection source;
+  private final MemberConnection target;
+  private final ImportedLeases leases;
+  private final StoreComparison comparison;
+  private final WritePipeline pipeline;
+  private final PrintStream out;
+
+  /** The revision up to which the target has followed; -1 before the first comparison. */
+  private long revision = -1;
+
+  /** The revision that was sent last. This and those before may have arrived without an answer. */
+  private long sent;
+
+  StoreFollower(MemberConnection source, MemberConnection target, PrintStream out) {
+    this.source = source;
+    this.target = target;
+    this.leases = new ImportedLeases(source, target);
+    this.comparison = new StoreComparison(source, target);
+    this.pipeline = new WritePipeline(target);
+    this.out = out;
+  }
+
+  /**
+   * Finds out where the target is, at the begin and after each interruption. Its leases come first,
+   * since they expire.
+   *
+   * @throws MemberException when one of the stores does not answer now
+   * @throws StartException when the target cannot follow the source
+   */
+  void connect() {
+    pipeline.clear();
+    target.logIn();
+    long found = settledRevision();
+    leases.resume();
+    source.logIn();
+    long newest = source.newestRevision();
+    if (found > newest) {
+      throw new StartException(
+          "the target is at revision %d, and the source only at %d. %s of this source"
+              .formatted(found, newest, ImportCommand.BEGIN_AGAIN));
+    }
+    if (revision < 0) {
+      comparison.check(found);
+      out.printf("equal at revision %d; the target follows from there%n", found);
+    } else if (found < revision || found > sent) {
+      throw foreignWrite(found, revision);
+    } else {
+      out.printf("connected again at revision %d%n", found);
+    }
+    revision = found;
+    sent = found;
+  }
+
+  /**
+   * Returns the revision of the target after all that was sent to it. A read would not do: it may
+   * miss a write that the leader has in its log and commits a moment later. So this is a write that
+   * never has an effect, and comes after that one in the log.
+   */
+  private long settledRevision() {
+    TxnRequest nothing =
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(ZERO)
+                    .setTarget(CompareTarget.VERSION)
+                    .setResult(CompareResult.LESS)
+                    .setVersion(0))
+            .addSuccess(
+                RequestOp.newBuilder()
+                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(ZERO)))
+            .build();
+    return send(nothing);
+  }
+
+  /**
+   * Repeats the changes of the source until both are equal and the operator wants to switch.
+   *
+   * @throws MemberException after an interruption; {@link #connect} comes next
+   * @throws StartException when the target cannot follow any longer
+   */
+  void follow(BooleanSupplier switching) {
+    RevisionWatch watch = RevisionWatch.open(source, revision + 1);
+    long reportNs = System.nanoTime();
+    long loginNs = reportNs + LOGIN_NS;
+    long reported = revision;
+    while (true) {
+      Revision next = watch.next(pipeline.isEmpty() ? QUIET_MS : 0);
+      if (next != null) {
+        leases.check();
+        next.events().forEach(event -> leases.need(event.getKv().getLease()));
+        apply(next);
+      } else if (!pipeline.isEmpty()) {
+        confirm();
+      } else if (switching.getAsBoolean() && source.newestRevision() == revision) {
+        leases.match();
+        String hash = comparison.check(revision);
+        if (source.newestRevision() == revision) {
+          out.printf(
+              "equal at revision %d, HashKV %s: start the clients with the new address%n",
+              revision, hash);
+          String advice = comparison.adviceOnUsers();
+          if (!advice.isEmpty()) {
+            out.println(advice);
+          }
+          return;
+        }
+        out.println("the source has changed meanwhile: stop its clients");
+      }
+      long nowNs = System.nanoTime();
+      if (nowNs - loginNs >= 0) {
+        source.logIn();
+        target.logIn();
+        loginNs = nowNs + LOGIN_NS;
+      }
+      if (nowNs - reportNs >= REPORT_NS) {
+        confirmAll(); // a lease without keys may still get some
+        leases.check();
+        leases.match();
+        // This also notices a source that is gone without closing the connection.
+        long behind = source.newestRevision() - revision;
+        if (revision != reported) {
+          out.printf(
+              "revision %d, %d behind, %.0f revisions a second%n",
+              revision, behind, (revision - reported) * 1e9 / (nowNs - reportNs));
+        }
+        reported = revision;
+        reportNs = nowNs;
+      }
+    }
+  }
+
+  /** Makes the changes of a revision in the target, which must give them the same revision. */
+  private void apply(Revision next) {
+    if (next.number() != sent + 1) {
+      throw new StartException(
+          "the source has sent revision %d after %d. %s"
+              .formatted(next.number(), sent, ImportCommand.BEGIN_AGAIN));
+    }
+    if (WritePipeline.accepts(next)) {
+      while (pipeline.mustWait()) {
+        confirm();
+      }
+      sent = next.number();
+      pipeline.send(next);
+    } else {
+      confirmAll();
+      Message request = request(next.events());
+      sent = next.number();
+      made(send(request));
+    }
+  }
+
+  private void confirmAll() {
+    while (!pipeline.isEmpty()) {
+      confirm();
+    }
+  }
+
+  private void confirm() {
+    made(pipeline.confirm());
+  }
+
+  /** Counts a revision that the target has made. */
+  private void made(long found) {
+    if (found != revision + 1) {
+      throw foreignWrite(found, revision + 1);
+    }
+    revision = found;
+  }
+
+  private static StartException foreignWrite(long found, long expected) {
+    return new StartException(
+        "something else has written to the target: it is at revision %d instead of %d. %s"
+            .formatted(found, expected, ImportCommand.BEGIN_AGAIN));
+  }
+
+  private Message request(List<Event> events) {
+    if (events.size() > RevisionRequest.MAX_OPS && RevisionRequest.deletesInOrder(events)) {
+      ByteString first = events.get(0).getKv().getKey();
+      ByteString last = events.get(events.size() - 1).getKv().getKey();
+      ByteString end = last.concat(ZERO);
+      RangeRequest count =
+          RangeRequest.newBuilder().setKey(first).setRangeEnd(end).setCountOnly(true).build();
+      if (target.range(count).getCount() == events.size()) {
+        return DeleteRangeRequest.newBuilder().setKey(first).setRangeEnd(end).build();
+      }
+    }
+    return RevisionRequest.of(events);
+  }
+
+  /** Returns the revision of the target after the request. */
+  private long send(Message request) {
+    if (request instanceof PutRequest) {
+      return target
+          .call("KV", "Put", request, PutResponse.getDefaultInstance())
+          .getHeader()
+          .getRevision();
+    }
+    if (request instanceof TxnRequest) {
+      return target
+          .call("KV", "Txn", request, TxnResponse.getDefaultInstance())
+          .getHeader()
+          .getRevision();
+    }
+    return target
+        .call("KV", "DeleteRange", request, DeleteRangeResponse.getDefaultInstance())
+        .getHeader()
+        .getRevision();
+  }
+}

@@ -1,0 +1,51 @@
+package io.mooring.cli.process;
+
+import io.mooring.base.Version;
+import io.mooring.member.datadir.Engines;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** What the running program knows about itself. */
+public final class Program {
+
+  /** By its name, since that class is in a higher layer. */
+  private static final String MAIN_CLASS = "io.mooring.server.Main";
+
+  private Program() {}
+
+  /** Finds the storage engines, and returns their names. */
+  public static Set<String> engineNames() {
+    return Engines.find().names();
+  }
+
+  /** Returns the command that starts this program again, with the same JVM and options. */
+  public static List<String> javaCommand() {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
+    return command;
+  }
+
+  /** Returns the text of {@code mooring --version}. */
+  public static String versions() {
+    return """
+    Mooring Version: %s
+    etcd Version: %s
+    Storage engines: %s
+    Java Version: %s
+    OS/Arch: %s/%s
+    """
+        .formatted(
+            Version.MOORING,
+            Version.ETCD,
+            String.join(", ", engineNames()),
+            System.getProperty("java.version"),
+            System.getProperty("os.name").toLowerCase(Locale.ROOT),
+            System.getProperty("os.arch"));
+  }
+}

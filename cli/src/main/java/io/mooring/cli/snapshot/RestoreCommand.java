@@ -1,0 +1,189 @@
+package io.mooring.cli.snapshot;
+
+import io.mooring.backup.BackupFile;
+import io.mooring.backup.DatabaseLoader.Revisions;
+import io.mooring.base.StartException;
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.process.Program;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.member.bootstrap.BackupRestore;
+import io.mooring.member.bootstrap.BackupRestore.Restored;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring snapshot restore}. */
+@CommandLine.Command(
+    name = "restore",
+    description = {
+      "Makes a new data directory out of a snapshot.",
+      "",
+      "Each member of a new cluster restores the same file, with its own name."
+    })
+final class RestoreCommand implements Command {
+
+  private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
+
+  @Parameters(paramLabel = "FILE", description = "a snapshot of Mooring or etcd")
+  private Path file = Path.of("");
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIRECTORY",
+      description = "must hold no member [NAME.mooring]")
+  private @Nullable String dataDir;
+
+  @Option(
+      names = "--wal-dir",
+      paramLabel = "DIRECTORY",
+      description = "for the log, on a disk of its own; must hold no log")
+  private @Nullable String walDir;
+
+  @Option(
+      names = "--storage-engine",
+      paramLabel = "ENGINE",
+      description = "the engine of the new member")
+  private @Nullable String engine;
+
+  @Option(names = "--name", paramLabel = "NAME", description = "name of this member [default]")
+  private @Nullable String name;
+
+  @Option(
+      names = "--initial-cluster",
+      paramLabel = "NAME=URL,...",
+      description = "all members of the new cluster [this member alone]")
+  private @Nullable String cluster;
+
+  @Option(
+      names = "--initial-cluster-token",
+      paramLabel = "TOKEN",
+      description = "a new one for each restore of the same file [etcd-cluster]")
+  private @Nullable String token;
+
+  @Option(
+      names = "--initial-advertise-peer-urls",
+      paramLabel = "URL",
+      description = "of this member [http://localhost:2380]")
+  private @Nullable String peerUrls;
+
+  @Option(
+      names = "--skip-hash-check",
+      description = "for a database that was copied out of a data directory")
+  private boolean skipHashCheck;
+
+  @Option(
+      names = "--bump-revision",
+      paramLabel = "N",
+      description = "raises the revision, above all that clients have seen")
+  private String bump = "0";
+
+  @Option(
+      names = "--mark-compacted",
+      description = "needed with --bump-revision: cancels old watches")
+  private boolean markCompacted;
+
+  /** A flag of etcdutl for a part that Mooring does not have. */
+  @Option(names = "--initial-memory-map-size", hidden = true)
+  private @Nullable String mapSize;
+
+  @Override
+  public int run(Invocation invocation) {
+    PrintStream out = invocation.out();
+    PrintStream err = invocation.err();
+    SnapshotCommand.checkExists("restore", file);
+    Revisions revisions = revisions();
+    if (mapSize != null) {
+      err.println(
+          "mooring: initial-memory-map-size is accepted and has no effect: not applicable to Mooring");
+    }
+    NodeConfig config = member();
+    long startedNs = System.nanoTime();
+    byte[] digest = digest(file, !skipHashCheck);
+    Restored restored = new BackupRestore(config, revisions, progress(err)).run(file, digest);
+    out.printf(
+        """
+        restored %s: %d keys at revision %d in %.1f s
+        member %x of cluster %x; start it with --data-dir %s --name %s
+        """,
+        restored.directory(),
+        restored.loaded().state().keyCount(),
+        restored.loaded().state().revision(),
+        (System.nanoTime() - startedNs) / 1e9,
+        restored.identity().memberId(),
+        restored.identity().clusterId(),
+        config.dataDir(),
+        config.name());
+    if (token == null) {
+      err.println("note: a second cluster from this file needs another --initial-cluster-token");
+    }
+    if (restored.loaded().bumped()) {
+      err.println(
+          "note: etcd has raised the revision of this store with --bump-revision, so HashKV differs"
+              + " between etcd and Mooring even though all keys are the same");
+    }
+    return 0;
+  }
+
+  private Revisions revisions() {
+    if (!bump.matches("[0-9]{1,18}")) {
+      throw UsageException.invalid("bump-revision", bump, "must be a number from 0");
+    }
+    long added = Long.parseLong(bump);
+    if (markCompacted != added > 0) {
+      throw UsageException.syntax(
+          "--mark-compacted is required if --bump-revision > 0, and disallowed otherwise");
+    }
+    return new Revisions(added, markCompacted);
+  }
+
+  /** Reads the flags that the new member has in common with the server. */
+  private NodeConfig member() {
+    Map<String, String> flags = new HashMap<>();
+    BiConsumer<String, @Nullable String> set =
+        (flag, value) -> flags.compute(flag, (same, old) -> value);
+    set.accept("data-dir", dataDir);
+    set.accept("wal-dir", walDir);
+    set.accept("storage-engine", engine);
+    set.accept("name", name);
+    set.accept("initial-cluster", cluster);
+    set.accept("initial-cluster-token", token);
+    set.accept("initial-advertise-peer-urls", peerUrls);
+    return NodeConfig.read(Settings.resolve(flags, Map.of()), Program.engineNames());
+  }
+
+  private static byte[] digest(Path file, boolean checked) {
+    try {
+      byte[] digest = BackupFile.digest(file);
+      if (checked) {
+        BackupFile.checkHash(file, digest);
+      }
+      return digest;
+    } catch (IOException e) {
+      throw new StartException("snapshot restore: " + file + ": " + e.getMessage());
+    }
+  }
+
+  /** Prints the number of loaded changes once a second. */
+  private static LongConsumer progress(PrintStream err) {
+    long[] printedNs = {System.nanoTime()};
+    return changes -> {
+      long nowNs = System.nanoTime();
+      if (nowNs - printedNs[0] > PROGRESS_NS) {
+        printedNs[0] = nowNs;
+        err.printf("restoring: %,d changes loaded%n", changes);
+      }
+    };
+  }
+}

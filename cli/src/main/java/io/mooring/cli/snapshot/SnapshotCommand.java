@@ -1,0 +1,23 @@
+package io.mooring.cli.snapshot;
+
+import io.mooring.base.StartException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import picocli.CommandLine;
+
+/**
+ * The group {@code mooring snapshot}. Its commands work with the snapshot files of etcd, and their
+ * flags and output are those of etcd's tools, so that scripts for backups go on unchanged.
+ */
+@CommandLine.Command(
+    name = "snapshot",
+    description = "Saves, checks and restores backups, those of etcd included.",
+    subcommands = {SaveCommand.class, StatusCommand.class, RestoreCommand.class})
+public final class SnapshotCommand {
+
+  static void checkExists(String action, Path file) {
+    if (!Files.isRegularFile(file)) {
+      throw new StartException("snapshot " + action + ": " + file + ": no such file");
+    }
+  }
+}

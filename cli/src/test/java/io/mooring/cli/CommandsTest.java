@@ -1,0 +1,128 @@
+package io.mooring.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mooring.cli.command.UsageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+/** What all commands have in common: help, completion, and the errors of their arguments. */
+class CommandsTest {
+
+  private final Terminal terminal = new Terminal();
+
+  /** Scripts rely on these exit codes, which differ between the commands. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          helth                         | 1 | unknown command "helth"; did you mean health?
+          help snapshot safe            | 1 | "safe": is no command of mooring snapshot
+          cluster                       | 2 | cluster needs one of: start, status, stop, kill, restart
+          cluster start --node=3        | 2 | unknown flag --node; did you mean --nodes?
+          cluster start --nodes         | 2 | flag --nodes needs a value
+          cluster start --nodes=0       | 1 | nodes: "0": must be a number from 1 to 6
+          cluster start now             | 1 | unexpected argument "now"
+          cluster stop 2                | 1 | unexpected argument "2"
+          cluster kill                  | 2 | cluster kill needs N
+          cluster kill 7                | 1 | member: "7"
+          cluster restart 1 2           | 1 | unexpected argument "2"
+          demo --dir=x                  | 2 | unknown flag --dir (see mooring demo --help)
+          health http://a:1 http://b:1  | 2 | unexpected argument "http://b:1"
+          snapshot safe                 | 2 | snapshot needs one of: save, status, restore
+          snapshot save                 | 2 | snapshot save needs FILE
+          snapshot status a -w xml      | 1 | write-out: "xml"
+          snapshot restore a --mark-compacted=no | 1 | mark-compacted: "no": must be true or false
+          import --endpoints a:1        | 2 | import needs --to TARGET
+          import --from a:1             | 2 | unknown flag --from
+          cert member                   | 2 | cert member needs NAME=HOST
+          cert member a=b --new-ca      | 2 | unknown flag --new-ca
+          cert client a --days 0        | 1 | days: "0"
+          auth who-can a b --prefix     | 2 | only one of
+          config                        | 1 | config needs one of: show, sample, reference
+          config sample --x             | 1 | unknown flag --x
+          bench --speed 3               | 1 | unknown flag --speed
+          bench --keys                  | 1 | flag --keys needs a value
+          bench -keys=many              | 1 | --keys: many is not a whole number
+          sim 5                         | 2 | unexpected argument "5"
+          sim --seeds 0                 | 2 | --seeds needs a positive number
+          sim --seed -1                 | 2 | --seed needs a positive number
+          sim --minutes=                | 2 | --minutes needs a positive number
+          sim --engine x                | 2 | --engine must be memory, lmdb or rocksdb
+          rehearse                      | 1 | rehearse needs DIRECTORY
+          completion fish               | 1 | must be bash or zsh
+          """)
+  void aUsageErrorNamesItsCause(String line, int exitCode, String message) {
+    assertThatThrownBy(() -> terminal.run(line))
+        .hasMessageContaining(message)
+        .isInstanceOfSatisfying(
+            UsageException.class, error -> assertThat(error.exitCode()).isEqualTo(exitCode));
+  }
+
+  @Test
+  void aMistypedFlagDoesNotShowItsValue() {
+    assertThatThrownBy(() -> terminal.run("snapshot save a --pasword=secret"))
+        .hasMessageContaining("did you mean --password?")
+        .hasMessageNotContaining("secret");
+  }
+
+  @Test
+  void everyCommandExplainsItself() {
+    String overview = terminal.output("help");
+    assertThat(overview).contains("snapshot", "completion").doesNotContain("rehearse");
+    assertThat(terminal.output("help start")).startsWith(overview).contains("--data-dir");
+    Commands.model().getSubcommands().values().forEach(this::assertHelp);
+  }
+
+  private void assertHelp(CommandLine command) {
+    String whole = command.getCommandSpec().qualifiedName();
+    String name = whole.substring("mooring ".length());
+    String help = terminal.output("help " + name);
+    assertThat(help).startsWith("Usage: " + whole).doesNotContain("%", "\u001b", "null");
+    assertThat(help.lines()).allMatch(line -> line.length() <= 100, "at most 100 columns");
+    assertThat(terminal.output(name + " --wrong -h")).isEqualTo(help);
+    command.getSubcommands().values().forEach(this::assertHelp);
+  }
+
+  @Test
+  void theHelpWinsOverFlagsOfTheServer() {
+    assertThat(terminal.output("cluster start -- --help")).startsWith("Usage: mooring cluster");
+    assertThat(terminal.output("config show --name a --help")).startsWith("Usage: mooring config");
+  }
+
+  @Test
+  void versionNamesTheEngines() {
+    assertThat(terminal.output("version")).startsWith("Mooring Version: ").contains("lmdb");
+  }
+
+  @Test
+  void bashCompletesCommandsAndFlags(@TempDir Path directory) throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "needs bash");
+    Path script = Files.writeString(directory.resolve("script"), terminal.output("completion"));
+    assertThat(complete(script, "snap")).containsExactly("snapshot");
+    assertThat(complete(script, "snapshot re")).containsExactly("restore");
+    assertThat(complete(script, "snapshot restore --sk")).containsExactly("--skip-hash-check");
+    assertThat(complete(script, "--data-d")).containsExactly("--data-dir");
+    assertThat(complete(script, "config show --data-d")).containsExactly("--data-dir");
+  }
+
+  private static List<String> complete(Path script, String line) throws Exception {
+    String press =
+        """
+        . "$1"; COMP_LINE="mooring $2"; COMP_WORDS=($COMP_LINE)
+        COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _complete_mooring; printf '%s\\n' "${COMPREPLY[@]}"
+        """;
+    Process bash = new ProcessBuilder("/bin/bash", "-c", press, "-", "" + script, line).start();
+    return new String(bash.getInputStream().readAllBytes(), UTF_8).lines().toList();
+  }
+}

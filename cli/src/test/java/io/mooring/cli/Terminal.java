@@ -1,0 +1,83 @@
+package io.mooring.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.cli.command.Invocation;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Runs commands in the process of a test, and keeps what they print. Their exceptions pass. */
+public final class Terminal {
+
+  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+  private byte[] input = new byte[0];
+  private Map<String, String> environment = Map.of();
+  private Clock clock = Clock.systemUTC();
+
+  public Terminal environment(Map<String, String> variables) {
+    environment = variables;
+    return this;
+  }
+
+  public Terminal input(byte[] bytes) {
+    input = bytes;
+    return this;
+  }
+
+  public Terminal at(Instant now) {
+    clock = Clock.fixed(now, ZoneOffset.UTC);
+    return this;
+  }
+
+  /** Returns the exit code of the words, which are those of {@code first} and then {@code more}. */
+  public int run(String first, List<String> more) {
+    List<String> words = new ArrayList<>(List.of(first.split(" ", -1)));
+    words.addAll(more);
+    return Commands.run(
+        words,
+        new Invocation(
+            new ByteArrayInputStream(input),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            environment,
+            clock,
+            action -> {}));
+  }
+
+  public int run(String first, String... more) {
+    return run(first, List.of(more));
+  }
+
+  /** Runs a command that must succeed, and returns its standard output. */
+  public String output(String first, List<String> more) {
+    out.reset();
+    int exitCode = run(first, more);
+    assertThat(exitCode).as(out() + err()).isZero();
+    return out();
+  }
+
+  public String output(String first, String... more) {
+    return output(first, List.of(more));
+  }
+
+  public String out() {
+    return out.toString(UTF_8);
+  }
+
+  public byte[] outBytes() {
+    return out.toByteArray();
+  }
+
+  public String err() {
+    return err.toString(UTF_8);
+  }
+}

@@ -1,0 +1,134 @@
+package io.mooring.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.Terminal;
+import io.mooring.cli.command.UsageException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class ClusterOptionsTest {
+
+  @TempDir Path directory;
+
+  private LocalCluster parse(String... words) {
+    ClusterOptions options = new ClusterOptions();
+    new CommandLine(options)
+        .parseArgs(options.takeServerFlags(List.of(words)).toArray(String[]::new));
+    return options.cluster(directory.resolve("new"));
+  }
+
+  private void assertRefused(String why, String... words) {
+    assertThatThrownBy(() -> new Terminal().run("cluster start --dir " + directory, words))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining(why);
+  }
+
+  @Test
+  void theDefaultIsThreeMembersOnTheDefaultEngine() {
+    assertThat(parse().engines()).containsExactly("lmdb", "lmdb", "lmdb");
+    assertThat(parse("--nodes", "1").engines()).containsExactly("lmdb");
+    assertThat(parse("--storage-engine=memory", "--nodes=2").engines())
+        .containsExactly("memory", "memory");
+    assertThat(parse("--storage-engine", "rocksdb,lmdb").engines())
+        .containsExactly("rocksdb", "lmdb");
+  }
+
+  @Test
+  void invalidArgumentsAreReported() {
+    assertRefused("nodes: \"x\"", "--nodes", "x");
+    assertRefused("storage-engine: \"lmbd\"", "--storage-engine", "lmdb,lmbd");
+    assertRefused("2 engines for 3 members", "--storage-engine=lmdb,lmdb", "--nodes=3");
+    assertRefused("port-offset: \"3001\": must be a number from 0 to 3000", "--port-offset=3001");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void otherCommandsAcceptTheOptionsOfAStart() {
+    new LocalCluster(directory, List.of("lmdb"), 100, List.of()).save();
+    assertThat(
+            new Terminal()
+                .output(
+                    "cluster stop --nodes 1 --port-offset 100 --dir",
+                    "" + directory,
+                    "--",
+                    "--name=a"))
+        .isEqualTo("stopped 0 of 1 members\n");
+  }
+
+  @Test
+  void anExistingClusterIsNotStartedWithOtherArguments() {
+    new LocalCluster(directory, List.of("lmdb"), 100, List.of("--log-level=debug")).save();
+    assertDiffers("with --port-offset 100, not 200", "--port-offset=200");
+    assertDiffers("with --port-offset 100, not 0", "--port-offset=0");
+    assertDiffers("of 1 members (lmdb)", "--nodes=3");
+    assertDiffers(
+        "whose members have the flags (--log-level=debug), not (--pre-vote=false)",
+        "--",
+        "--pre-vote=false");
+  }
+
+  private void assertDiffers(String what, String... arguments) {
+    List<String> words = new ArrayList<>(List.of("start", "--dir=" + directory));
+    words.addAll(List.of(arguments));
+    assertThatThrownBy(() -> new Terminal().run("cluster", words))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining(directory + " holds one " + what);
+  }
+
+  @Test
+  void membersHaveTheNamesAndPortsOfEtcdsProcfile() {
+    LocalCluster cluster =
+        new LocalCluster(directory, List.of("lmdb", "memory", "rocksdb"), 0, List.of());
+    assertThat(cluster.members()).extracting(LocalMember::name).contains("infra1", "infra3");
+    assertThat(cluster.members())
+        .extracting(LocalMember::clientPort)
+        .containsExactly(2379, 22379, 32379);
+    assertThat(cluster.members())
+        .extracting(LocalMember::peerPort)
+        .containsExactly(12380, 22380, 32380);
+  }
+
+  @Test
+  void aCommandLoadsTheClusterThatAnotherHasSaved() {
+    LocalCluster cluster = parse("--port-offset", "7", "--", "--log-level", "debug");
+    cluster.save();
+    assertThat(LocalCluster.load(cluster.directory())).isEqualTo(cluster);
+    assertThat(cluster.arguments(cluster.member(1)))
+        .startsWith("start")
+        .endsWith("--log-level", "debug")
+        .contains("--listen-client-urls=http://127.0.0.1:2386");
+  }
+
+  /** Runs the shell lines, because etcdctl refuses the flag while its variable is set. */
+  @Test
+  void etcdctlUsesAllMembersUnlessACommandHasEndpoints() throws Exception {
+    Path etcdctl = Files.writeString(directory.resolve("etcdctl"), "#!/bin/sh\nenv; echo \"$*\"\n");
+    assertThat(etcdctl.toFile().setExecutable(true)).isTrue();
+    String lines = new LocalCluster(directory, List.of("lmdb", "lmdb"), 7, List.of()).shellLines();
+    String all = "--endpoints=http://127.0.0.1:2386,http://127.0.0.1:22386 ";
+    assertThat(shell(lines + "etcdctl put 'a b' c")).endsWith(all + "put a b c\n");
+    assertThat(shell(lines + "etcdctl --endpoints=x get a")).endsWith("\n--endpoints=x get a\n");
+    assertThat(shell(lines + "etcdctl get a --endpoints x")).endsWith("\nget a --endpoints x\n");
+    assertThat(shell("export ETCDCTL_ENDPOINTS=y\n" + lines + "etcdctl get a"))
+        .contains("ETCDCTL_API=3")
+        .doesNotContain("ETCDCTL_ENDPOINTS");
+  }
+
+  private String shell(String script) throws Exception {
+    ProcessBuilder shell = new ProcessBuilder("sh", "-eu", "-c", script).redirectErrorStream(true);
+    shell.environment().merge("PATH", directory + ":", (path, first) -> first + path);
+    Process process = shell.start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+    return output;
+  }
+}

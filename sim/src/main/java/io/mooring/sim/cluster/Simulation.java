@@ -1,0 +1,132 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.check.Report;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Simulates one cluster after another, each from the next seed, and prints one line for each, or
+ * the end of the trace of the first one that breaks a promise.
+ */
+public final class Simulation {
+
+  private static final int INTERRUPTED = 130;
+
+  private final PrintStream out;
+  private final long lengthSeconds;
+  private final @Nullable EngineKind engine;
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile boolean interrupted;
+
+  /**
+   * Prepares the runs.
+   *
+   * @param lengthSeconds simulated time in which faults occur in each run
+   * @param engine one of {@link #engines}; null lets each seed choose
+   */
+  public Simulation(PrintStream out, long lengthSeconds, @Nullable String engine) {
+    this.out = out;
+    this.lengthSeconds = lengthSeconds;
+    this.engine = engine == null ? null : EngineKind.values()[engines().indexOf(engine)];
+  }
+
+  /** Returns the names of the storage engines that can be simulated. */
+  public static List<String> engines() {
+    return Stream.of(EngineKind.values()).map(EngineKind::label).toList();
+  }
+
+  /**
+   * Runs seeds until there have been enough, the time is up, or a signal stops the process. Once.
+   *
+   * @param limitNs real time after which no further run begins
+   * @return the exit code: 1 if a guarantee is broken
+   * @throws IOException if there is no directory for temporary files
+   */
+  public int run(long first, long seeds, long limitNs) throws IOException {
+    Thread hook = new Thread(this::interrupt, "interruption");
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      return runSeeds(first, seeds, limitNs);
+    } finally {
+      ended.countDown();
+      if (!interrupted) {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      }
+    }
+  }
+
+  private int runSeeds(long first, long seeds, long limitNs) throws IOException {
+    long beganNs = System.nanoTime();
+    long simulatedNs = 0;
+    long done = 0;
+    Path directory = Run.directory();
+    try {
+      while (done < seeds && System.nanoTime() - beganNs < limitNs) {
+        long seed = first + done;
+        Run.Result result =
+            Run.of(seed, lengthSeconds * Settings.SECOND, engine, directory, () -> interrupted);
+        out.println(line(seed, result));
+        simulatedNs += result.simulatedNs();
+        done++;
+      }
+    } catch (CancellationException e) {
+      out.println("Interrupted.");
+    } catch (AssertionError broken) {
+      out.println(broken.getMessage());
+      return 1;
+    } finally {
+      EngineStorage.delete(directory);
+    }
+    out.printf(
+        Locale.ROOT,
+        "%d seeds, %.1f simulated minutes in %.1f minutes: no promise was broken%n",
+        done,
+        simulatedNs / 60e9,
+        (System.nanoTime() - beganNs) / 60e9);
+    return interrupted ? INTERRUPTED : 0;
+  }
+
+  /** Returns what happened in a run that kept all promises. */
+  private static String line(long seed, Run.Result result) {
+    Report report = result.report();
+    String faults =
+        result.faults().entrySet().stream()
+            .map(fault -> fault.getKey() + " " + fault.getValue())
+            .collect(Collectors.joining(", "));
+    EngineKind engine = result.settings().engine();
+    return String.format(
+        Locale.ROOT,
+        "seed %d: %.0f s, %d members (%s), %d events (%08x); "
+            + "checked %d calls, %d watch events, %d leases, %d states; %s",
+        seed,
+        result.simulatedNs() / 1e9,
+        result.settings().voters(),
+        engine == null ? "mixed" : engine.label(),
+        result.events(),
+        result.traceHash() >>> 32,
+        report.count("operations"),
+        report.count("watch events"),
+        report.count("ended leases"),
+        report.count("hashes compared"),
+        faults.isEmpty() ? "no faults" : "faults: " + faults);
+  }
+
+  /** Ends the present run at a signal and waits until its files are deleted. */
+  private void interrupt() {
+    interrupted = true;
+    try {
+      boolean ignored = ended.await(10, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
