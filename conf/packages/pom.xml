@@ -18,6 +18,7 @@
 
   <properties>
     <jar>${project.basedir}/../../cli/target/mooring.jar</jar>
+    <completion>${project.build.directory}/completion/mooring</completion>
     <package.name>mooring-${project.version}</package.name>
   </properties>
 
@@ -98,6 +99,14 @@
                   <symlink>true</symlink>
                 </data>
                 <data>
+                  <src>${completion}</src>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share/bash-completion/completions</prefix>
+                  </mapper>
+                </data>
+                <data>
                   <src>${project.basedir}/deb/mooring.service</src>
                   <type>file</type>
                   <mapper>
@@ -144,6 +153,22 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <id>completion</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-jar</argument>
+                <argument>${jar}</argument>
+                <argument>completion</argument>
+              </arguments>
+              <outputFile>${completion}</outputFile>
+            </configuration>
+          </execution>
           <execution>
             <id>image</id>
             <phase>package</phase>

@@ -1,22 +1,227 @@
 package io.mooring.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.testing.Covers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
+/** The script {@code mooring}, with stand-ins for Java and Maven whose pace the test decides. */
 class LauncherTest {
+
+  /** A training notes its process and priority, and lasts until the file "exit" has its status. */
+  private static final String JAVA =
+      """
+      #!/bin/sh
+      case " $* " in *' rehearse '*) ;; *) echo "$$ $*"; exit ;; esac
+      echo half >"${1#*=}"
+      echo "$PPID $(nice)" >>"$TEST_HOME/trainings"
+      until [ -s "$TEST_HOME/exit" ]; do sleep 0.02; done
+      echo whole >"${1#*=}"
+      exit "$(cat "$TEST_HOME/exit")"
+      """;
+
+  private static final String MAVEN =
+      """
+      #!/bin/sh
+      echo 'WARNING: sun.misc.Unsafe has been called' >&2
+      echo '[INFO] Building Mooring API 0.1.0-SNAPSHOT    [2/9]'
+      echo '[INFO] Building jar: /a/b.jar'
+      [ "$(cat "$TEST_HOME/exit")" = 0 ] || { printf '[ERROR] A.java is wrong\\033[0m'; exit 1; }
+      touch cli/target/mooring.jar
+      printf '\\033[0m'
+      """;
+
+  private static final String USES_ARCHIVE = "-XX:SharedArchiveFile=";
+
+  @TempDir Path home;
+  private Path jar;
+
+  @BeforeEach
+  void install() throws IOException {
+    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    Files.copy(launcher, home.resolve("mooring"), StandardCopyOption.COPY_ATTRIBUTES);
+    jar = Files.createFile(home.resolve("mooring.jar"));
+    Files.setLastModifiedTime(jar, ago(Duration.ofDays(1)));
+    Files.createDirectories(home.resolve("jdk/bin"));
+    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"17.0.1\"\n");
+    for (String program : List.of("java", "javac", "mvn")) {
+      Path file = home.resolve("jdk/bin").resolve(program);
+      Files.writeString(file, program.equals("mvn") ? MAVEN : JAVA).toFile().setExecutable(true);
+    }
+  }
+
+  @AfterEach
+  void finishTraining() throws IOException {
+    if (!Files.exists(home.resolve("exit"))) {
+      letExit(0);
+    }
+    awaitNoTraining();
+  }
 
   @Test
   @Covers("J3")
-  void theJvmEndsWhenItIsOutOfMemoryAndTheLauncherBecomesTheServer() throws IOException {
-    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
-    String text = Files.readString(launcher);
-    assertThat(Files.isExecutable(launcher)).isTrue();
-    assertThat(text).startsWith("#!/bin/sh\n").contains("-XX:+ExitOnOutOfMemoryError");
-    assertThat(text.lines()).anyMatch(line -> line.startsWith("exec \"$jdk/bin/java\""));
+  void theJvmEndsWhenItIsOutOfMemoryAndTheLauncherBecomesTheServer() throws Exception {
+    Process process = start("off");
+    assertThat(output(process)).startsWith(process.pid() + " ").contains("+ExitOnOutOfMemoryError");
+  }
+
+  @Test
+  void serversStartAtOnceWhileOneTrainingRunsAtTheLowestPriority() throws Exception {
+    // Reading to the end also proves that the training does not hold their output.
+    assertThat(run("")).doesNotContain(USES_ARCHIVE);
+    until(() -> !trainings().isEmpty());
+    assertThat(run("", "cluster", "start")).doesNotContain(USES_ARCHIVE);
+    assertThat(files(".jsa")).isEmpty();
+    letExit(0);
+    awaitNoTraining();
+    assertThat(trainings()).singleElement().asString().endsWith(" 19");
+    assertThat(files(".jsa")).singleElement().satisfies(it -> assertThat(it).hasContent("whole"));
+    assertThat(run("", "--name=a")).contains(USES_ARCHIVE);
+    assertThat(run("off", "get", "a")).contains(USES_ARCHIVE);
+  }
+
+  @Test
+  void onlyABenchmarkWaitsAndShortCommandsDoNotTrain() throws Exception {
+    letExit(0);
+    for (String line : List.of("--version", "get a", "cluster status", "bench --help")) {
+      run("", line.split(" ", -1));
+    }
+    run("off", "bench");
+    assertThat(trainings()).isEmpty();
+    assertThat(run("", "bench")).contains(USES_ARCHIVE);
+    assertThat(trainings()).hasSize(1);
+  }
+
+  @Test
+  void theArchiveOfAnotherJarIsNotUsed() throws Exception {
+    run("");
+    until(() -> !trainings().isEmpty());
+    Files.setLastModifiedTime(jar, ago(Duration.ofHours(1)));
+    letExit(0);
+    awaitNoTraining();
+    assertThat(run("off")).doesNotContain(USES_ARCHIVE);
+    assertThat(run("wait")).contains(USES_ARCHIVE);
+    Files.setLastModifiedTime(jar, ago(Duration.ofDays(2)));
+    assertThat(run("off")).doesNotContain(USES_ARCHIVE);
+  }
+
+  @Test
+  void aFailedTrainingIsTriedAgainAfterAnHour() throws Exception {
+    letExit(1);
+    Process only = start("only");
+    assertThat(output(only)).contains("the training has failed");
+    assertThat(only.waitFor()).isEqualTo(1);
+    assertThat(files(".jsa")).isEmpty();
+    letExit(0);
+    run("");
+    assertThat(trainings()).hasSize(1);
+    Files.setLastModifiedTime(files(".failed").get(0), ago(Duration.ofMinutes(62)));
+    run("");
+    until(() -> !files(".jsa").isEmpty());
+    assertThat(files(".failed")).isEmpty();
+  }
+
+  @Test
+  void aTrainingThatIsStoppedLeavesNothing() throws Exception {
+    run("");
+    until(() -> !trainings().isEmpty());
+    long script = Long.parseLong(trainings().get(0).split(" ", -1)[0]);
+    ProcessHandle.of(script).orElseThrow().destroy();
+    awaitNoTraining();
+    assertThat(files("")).containsExactly(jar);
+  }
+
+  @Test
+  void theLockOfAKilledTrainingHoldsUpNoOther() throws Exception {
+    Process killed = start("only");
+    until(() -> !trainings().isEmpty());
+    List<ProcessHandle> children = killed.descendants().toList();
+    killed.destroyForcibly().waitFor();
+    children.forEach(ProcessHandle::destroyForcibly);
+    letExit(0);
+    assertThat(run("wait")).contains(USES_ARCHIVE);
+    assertThat(files("")).hasSize(2);
+  }
+
+  @Test
+  void aBuildShowsItsModulesAndItsErrorsAndNothingElse() throws Exception {
+    Files.createFile(home.resolve("pom.xml"));
+    Files.createDirectories(home.resolve("cli/src"));
+    letExit(1);
+    assertThat(output(start("off")))
+        .contains("[ERROR] A.java is wrong\n", "the build failed", "build.log")
+        .doesNotContain("\u001b", "Unsafe");
+    letExit(0);
+    List<String> lines = run("off").lines().toList();
+    assertThat(lines).hasSize(3).contains("mooring:   [2/9] Mooring API");
+    assertThat(lines.get(2)).matches("\\d+ .* -jar .*/cli/target/mooring.jar");
+  }
+
+  private Process start(String training, String... words) throws IOException {
+    List<String> command = new ArrayList<>(List.of(home.resolve("mooring").toString()));
+    command.addAll(List.of(words));
+    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder.environment().put("JAVA_HOME", home.resolve("jdk").toString());
+    builder.environment().put("TEST_HOME", home.toString());
+    builder.environment().put("MOORING_TRAINING", training);
+    builder.environment().merge("PATH", home + "/jdk/bin:", (path, first) -> first + path);
+    return builder.start();
+  }
+
+  private static String output(Process process) throws IOException {
+    return new String(process.getInputStream().readAllBytes(), UTF_8);
+  }
+
+  private String run(String training, String... words) throws Exception {
+    Process process = start(training, words);
+    String output = output(process);
+    assertThat(process.waitFor()).as(output).isZero();
+    return output;
+  }
+
+  private void letExit(int status) throws IOException {
+    Files.writeString(home.resolve("exit"), Integer.toString(status));
+  }
+
+  private List<String> trainings() throws IOException {
+    Path file = home.resolve("trainings");
+    return Files.exists(file) ? Files.readAllLines(file) : List.of();
+  }
+
+  /** Returns the jar and what the launcher has put beside it. */
+  private List<Path> files(String ending) throws IOException {
+    try (Stream<Path> all = Files.list(home)) {
+      return all.filter(it -> it.getFileName().toString().matches("mooring\\.jar.*"))
+          .filter(it -> it.toString().endsWith(ending))
+          .toList();
+    }
+  }
+
+  private void awaitNoTraining() {
+    until(() -> files(".lock").isEmpty());
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().pollInterval(Duration.ofMillis(10)).atMost(Duration.ofMinutes(2)).until(condition);
+  }
+
+  private static FileTime ago(Duration age) {
+    return FileTime.from(Instant.now().minus(age));
   }
 }

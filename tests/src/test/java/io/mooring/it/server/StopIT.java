@@ -208,6 +208,8 @@ class StopIT {
             Map.of(
                 "JAVA_HOME",
                 System.getProperty("java.home"),
+                "MOORING_TRAINING",
+                "off",
                 "MOORING_JAVA_OPTS", // as in a terminal, where a person reads the output
                 "-Dmooring.terminal=true"),
             port)) {
