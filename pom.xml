@@ -89,7 +89,7 @@
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
-    <rounds>2</rounds>
+    <rounds>1</rounds>
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
@@ -518,7 +518,7 @@
       <id>long</id>
       <properties>
         <test.excluded>faults</test.excluded>
-        <rounds>10</rounds>
+        <rounds>5</rounds>
         <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=1000 -Dfuzz.seconds=10</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>

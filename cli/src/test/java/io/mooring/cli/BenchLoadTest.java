@@ -26,6 +26,7 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -139,6 +140,7 @@ class BenchLoadTest {
   }
 
   @Test
+  @Tag("long")
   void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     Registry registry = new Registry(connector, List.of(endpoint), 50, 10);

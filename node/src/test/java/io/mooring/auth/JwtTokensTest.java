@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,6 +114,7 @@ class JwtTokensTest {
         "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "HS256",
         "HS384", "HS512", "EdDSA"
       })
+  @Tag("long")
   void everyAlgorithmOfEtcdSignsAndChecks(String algorithm) throws Exception {
     Path privateKey = files.privateKey(algorithm);
     JwtTokens tokens = tokens(algorithm, null, privateKey);
@@ -272,6 +274,7 @@ class JwtTokensTest {
   }
 
   @Test
+  @Tag("long")
   void keysMayHaveEveryFormThatEtcdReads() throws Exception {
     for (Path form : files.privateForms()) {
       String algorithm = form.getFileName().toString().split("-")[0];

@@ -13,6 +13,7 @@ import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -269,6 +270,7 @@ class ExpiryGuardTest {
 
   @Test
   @Covers({"L11", "L12"})
+  @Tag("long")
   void aSteadyWorkloadNeitherHidesAnOutageNorProlongsItsHold() {
     start("5");
     runJobs(0, 120, NONE);

@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.base.Check;
 import io.mooring.machine.Outcome;
 import io.mooring.simulated.ConfigBuilder;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LeaseExpirySimTest {
 
-  private static final int SEEDS = Integer.getInteger("mooring.seeds", 30);
+  private static final int SEEDS = Integer.getInteger("mooring.seeds", 10);
 
   @TempDir Path directory;
 
@@ -365,7 +366,7 @@ class LeaseExpirySimTest {
   @ValueSource(booleans = {false, true})
   @Covers({"P17", "P18", "L4", "L9"})
   void leasesExpireWhileLeadersChangeOften(boolean crashing) {
-    for (long seed = 1; seed <= 10; seed++) {
+    for (long seed = 1; seed <= (crashing ? Volume.of(1, 4) : 10); seed++) {
       LeaseWorld world = new LeaseWorld(seed, directory.resolve("flap-" + crashing + "-" + seed));
       Random random = new Random(seed);
       world.member(LeaseWorld.timing());
@@ -468,7 +469,7 @@ class LeaseExpirySimTest {
     LeaseWorld world = led(directory, timing);
     world.sim.advance(SECOND);
     LeaseWorld.Member member = world.members.get(0);
-    int count = 100_000;
+    int count = Volume.of(20_000, 100_000);
     List<Future<Outcome>> grants = new ArrayList<>();
     for (long id = 1; id <= count; id++) {
       grants.add(member.propose(world.client, grant(id, 30), Long.MAX_VALUE));

@@ -3,6 +3,7 @@ package io.mooring.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.raft.core.Append;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
@@ -30,15 +31,16 @@ class LogCrashTest {
   @Test
   @Covers({"P5", "S1", "S3", "S5", "S6", "S7", "F5", "F6", "R9"})
   void syncedEntriesSurviveRandomCrashes() {
-    for (long seed = 1; seed <= 200; seed++) {
+    int seeds = Volume.of(40, 200);
+    for (long seed = 1; seed <= seeds; seed++) {
       try {
         life(seed);
       } catch (RuntimeException | AssertionError e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
     }
-    assertThat(crashes).isGreaterThan(1_000);
-    assertThat(restarts).isGreaterThan(100);
+    assertThat(crashes).isGreaterThan(5 * seeds);
+    assertThat(restarts).isGreaterThan(seeds / 2);
   }
 
   /** A start adopts a received engine for good if the log begins after its state. */

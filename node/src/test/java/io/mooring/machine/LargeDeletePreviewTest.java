@@ -16,6 +16,7 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyRange;
@@ -56,7 +57,9 @@ class LargeDeletePreviewTest {
     return ServiceLoader.load(EngineProvider.class).stream()
         .map(ServiceLoader.Provider::get)
         .flatMap(
-            engine -> LongStream.range(0, 3).mapToObj(n -> Arguments.of(engine.name(), n, engine)));
+            engine ->
+                LongStream.range(0, Volume.of(1, 3))
+                    .mapToObj(n -> Arguments.of(engine.name(), n, engine)));
   }
 
   @ParameterizedTest(name = "{0}, seed {1}")

@@ -15,6 +15,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyValueCodec;
@@ -50,7 +51,7 @@ class MachineModelTest {
 
   static LongStream seeds() {
     long first = Long.getLong("model.firstSeed", 1);
-    return LongStream.range(first, first + Long.getLong("model.seeds", 30));
+    return LongStream.range(first, first + Long.getLong("model.seeds", Volume.of(8, 30)));
   }
 
   /** Returns all engines; the disk engines, which are slower, with fewer seeds. */

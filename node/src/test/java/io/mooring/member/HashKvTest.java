@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ public class HashKvTest {
 
   @ParameterizedTest
   @MethodSource("engines")
+  @Tag("long")
   void fixedHistoriesHaveTheHashesOfEtcd(String engine) throws IOException {
     List<String> ours = new ArrayList<>();
     for (int seed = 1; seed <= SEEDS; seed++) {

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -198,6 +199,7 @@ class SnapshotTransferTest {
   @ParameterizedTest
   @CsvSource({"lmdb", "rocksdb", "memory"})
   @Covers("R24")
+  @Tag("long")
   void aSnapshotIsResumedAfterBrokenConnections(String engine) throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, engine);
@@ -293,6 +295,7 @@ class SnapshotTransferTest {
 
   @Test
   @Covers("R28")
+  @Tag("long")
   void aSlowDiskOfTheReceiverSlowsTheSender() throws Exception {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, "memory");

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connections that are not from members, or break the protocol, are refused and harm no other. */
@@ -223,6 +224,7 @@ class BadPeersTest {
 
   @Test
   @Covers("B95")
+  @Tag("long")
   void aStreamWithoutAGreetingTimesOut() throws IOException {
     try (Stream stream = new Stream()) {
       assertThat(stream.refusal().getText()).isEqualTo("no greeting");

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PeerNetworkTest {
@@ -306,6 +307,7 @@ class PeerNetworkTest {
 
   /** Otherwise every crash of a machine and every partition would leave one more open stream. */
   @Test
+  @Tag("long")
   void theStreamOfAVanishedMemberIsClosed() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);

@@ -27,6 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Streams that carry snapshots, whatever their content. */
@@ -127,6 +128,7 @@ class SnapshotStreamTest {
 
   /** A member whose disk is full refuses each time; every attempt costs both ends and log lines. */
   @Test
+  @Tag("long")
   void repeatedRefusalsAreReportedAfterGrowingDelays() {
     StuckSink sink = receive(Integer.MAX_VALUE);
     connect(one, two.url());

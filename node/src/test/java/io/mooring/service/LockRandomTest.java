@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.base.Check;
 import io.mooring.net.http.MemberFixture;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class LockRandomTest {
 
-  private static final int STEPS = Integer.getInteger("locks.steps", 400);
+  private static final int STEPS = Integer.getInteger("locks.steps", Volume.of(150, 400));
   private static final int CLIENTS = 12;
   private static final String[] NAMES = {"a", "b"};
 

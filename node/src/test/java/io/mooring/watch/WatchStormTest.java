@@ -12,6 +12,7 @@ import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,7 @@ class WatchStormTest {
   }
 
   @Test
+  @Tag("long")
   void aWatcherFarBehindYieldsToWritersAndStillCatchesUp() {
     int aloneMs = catchUpMs(0);
     assertThat(catchUpMs(1)).isLessThan(2 * aloneMs);

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compares the search with a checker that tries every order, on many small random histories. */
 class LinearizerTest {
 
-  private static final int HISTORIES = Integer.getInteger("check.histories", 2_000);
+  private static final int HISTORIES = Integer.getInteger("check.histories", 300);
   private static final int MAX_OPERATIONS = 7;
 
   private final long seed = Seed.of("check.seed");

@@ -14,6 +14,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import io.mooring.net.gateway.GatewayRoutes.Route;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The conversion in both directions, compared with protobuf's own {@link JsonFormat}. */
 class JsonConversionTest {
 
-  private static final int ROUNDS = Integer.getInteger("json.rounds", 10);
+  private static final int ROUNDS = Integer.getInteger("json.rounds", Volume.of(2, 10));
 
   private final long seed = Seed.of("json.seed");
   private final Random random = new Random(seed);

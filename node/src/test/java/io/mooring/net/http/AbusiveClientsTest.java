@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -273,6 +274,7 @@ class AbusiveClientsTest {
   /** A server that cannot keep up must not lose its connections, too. */
   @Test
   @Covers("O17")
+  @Tag("long")
   void busyClientsWhoseCallsTimeOutStayConnected() throws Exception {
     int clients = 8;
     int calls = 2_000;

@@ -22,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Ordinary requests share an HTTP/2 connection with gRPC calls. */
@@ -77,6 +78,7 @@ class StreamRelayTest {
   }
 
   @Test
+  @Tag("long")
   void openRequestsDoNotUseUpTheWindowOfTheConnection() throws Exception {
     Buffer tooLittleForAnUpdate = Buffer.buffer(new byte[30_000]);
     for (int i = 0; i < 700; i++) {

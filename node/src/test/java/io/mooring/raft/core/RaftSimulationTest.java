@@ -3,6 +3,7 @@ package io.mooring.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,7 @@ class RaftSimulationTest {
   })
   void safeUnderFaultsAndLiveAfterHealing() {
     long first = Long.getLong("raft.seed", 1);
-    long seeds = Long.getLong("raft.seeds", 40);
+    long seeds = Long.getLong("raft.seeds", Volume.of(15, 40));
     for (long seed = first; seed < first + seeds; seed++) {
       try {
         schedule(seed);

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,6 +105,7 @@ class CatchUpTest {
   /** Its log ends with entries that the others do not have. */
   @Test
   @Covers({"R5", "R25"})
+  @Tag("long")
   void aFormerLeaderCatchesUpFromTheLogOnDisk() {
     Member away = leader();
     for (int i = 0; i < 40; i++) {
@@ -135,6 +137,7 @@ class CatchUpTest {
 
   @Test
   @Covers("R25")
+  @Tag("long")
   void theLogIsHeldForAMemberThatFallsSilentAfterItsSnapshot() {
     Member away = follower();
     write(leader());

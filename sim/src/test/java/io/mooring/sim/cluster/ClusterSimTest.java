@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ClusterSimTest {
 
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 6);
+  private static final int SEEDS = Integer.getInteger("sim.seeds", 2);
   private static final long FIRST_SEED = Long.getLong("sim.seed", 1);
   private static final long LENGTH_NS = Long.getLong("sim.seconds", 15) * Settings.SECOND;
 
@@ -104,6 +105,7 @@ class ClusterSimTest {
    * Compares runs in this process with runs in another one, which has other hash seeds and threads.
    */
   @Test
+  @Tag("long")
   void aSeedAlwaysGivesTheSameRun() throws Exception {
     long first = 101;
     int seeds = 3;

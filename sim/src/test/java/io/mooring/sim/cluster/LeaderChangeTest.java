@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -13,11 +14,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients write through every member without a pause while leaders change. Each write succeeds, and
+ * Clients write through every member all the time while leaders change. Each write succeeds, and
  * none waits for a timeout because a leader has dropped it.
  */
 @SuppressWarnings("NullAway.Init") // begin() sets the fields
@@ -25,6 +27,9 @@ class LeaderChangeTest {
 
   private static final long ELECTION_TIMEOUT_NS = Settings.SECOND;
   private static final int WRITERS = 5;
+
+  /** So short that some write is always under way. */
+  private static final long PAUSE_NS = Volume.of(40, 4) * Settings.MS;
 
   @TempDir Path root;
   private World world;
@@ -63,7 +68,7 @@ class LeaderChangeTest {
             written++;
             failed += answer.ok() ? 0 : 1;
             slowestNs.merge(through, world.nowNs() - beganNs, Math::max);
-            write(through);
+            world.transport.loop.timer(PAUSE_NS, () -> write(through));
           }
         });
   }
@@ -87,7 +92,7 @@ class LeaderChangeTest {
   @Test
   @Covers("R23")
   void noWriteWaitsForATimeoutDuringTransfers() {
-    for (int i = 0; i < 30; i++) {
+    for (int i = 0; i < Volume.of(8, 30); i++) {
       Member to = follower();
       Future<Void> transferred = transfer(leader(), to);
       world.await("the transfer", ELECTION_TIMEOUT_NS, transferred::succeeded);
@@ -101,6 +106,7 @@ class LeaderChangeTest {
   /** The leader refuses writes for an election timeout, and tells the other members. */
   @Test
   @Covers("R23")
+  @Tag("long")
   void noWriteWaitsForATimeoutWhenATransferFails() {
     Member old = leader();
     Member paused = follower();

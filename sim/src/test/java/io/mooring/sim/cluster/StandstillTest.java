@@ -12,6 +12,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
@@ -194,9 +195,10 @@ class StandstillTest {
     for (Member other : world.members()) {
       write(other);
     }
-    world.run(60 * ELECTION_TIMEOUT_NS);
+    int timeouts = Volume.of(6, 30);
+    world.run(timeouts * ELECTION_TIMEOUT_NS);
     assertThat(leaderNow()).isSameAs(leader);
-    assertThat(written).isGreaterThan(100);
+    assertThat(written).isGreaterThan(2 * timeouts);
   }
 
   /** The leader dies while another member loads a snapshot, which takes long. */

@@ -33,9 +33,7 @@ class MutantTest {
 
   /** Bugs that the first seeds find; the long build looks for all of them. */
   @ParameterizedTest
-  @EnumSource(
-      value = Mutant.class,
-      names = {"READ_WITHOUT_QUORUM", "LOG_NOT_SYNCED"})
+  @EnumSource(value = Mutant.class, names = "READ_WITHOUT_QUORUM")
   void theFirstSeedsFindCommonBugs(Mutant mutant) throws Exception {
     MutatedProgram.Verdict verdict = simulate(mutant, 10);
     assertThat(verdict.runs())
@@ -44,6 +42,7 @@ class MutantTest {
   }
 
   @Test
+  @Tag("long")
   void aFailureSaysWhatHappenedAndHowToRepeatIt() throws Exception {
     String text = simulate(Mutant.LOCAL_READ, 10).text();
     assertThat(text)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.check.Report;
 import io.mooring.it.cluster.FakeKv.Plant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests the whole chain, from clients on the wire to the checker's verdict, with servers that
  * contain a planted bug.
  */
+@Tag("long")
 class FakeServerTest {
 
   private static final long SEED = 17;

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * lease, renews the lease, and watches the keys of its group. All of that survives the loss of the
  * member that leads the cluster.
  */
+@Tag("long")
 class GatewayIT {
 
   private static final String LEADER_KEY = base64("/service/db/leader");

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>{@code -Dhistory.kills=…} sets the number of kills, and {@code -Dhistory.killSeconds=…} the
  * time during which leaders are killed.
  */
+@Tag("long")
 class KillHistoryIT {
 
   private static final int KILLS = Integer.getInteger("history.kills", 2);
@@ -38,7 +39,6 @@ class KillHistoryIT {
 
   @TempDir Path temp;
 
-  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"etcd", "memory", "lmdb", "rocksdb"})
   @Covers({"P1", "P3", "P5", "P6", "P7", "P9", "P10", "P11", "P12", "P13", "C5"})
@@ -91,7 +91,6 @@ class KillHistoryIT {
   }
 
   /** Kills all members at the same moment, as a power cut does. */
-  @Tag("long")
   @Test
   @Covers({"F3", "P3", "P25"})
   void historyUnderPowerCutsIsLinearizable(TestReporter reporter) {

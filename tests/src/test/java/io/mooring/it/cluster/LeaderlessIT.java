@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The errors that clients get while there is no leader, or after a leader has failed. They have the
  * same texts as in etcd.
  */
+@Tag("long")
 class LeaderlessIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -107,7 +108,6 @@ class LeaderlessIT {
 
   /** Followers drop a dead leader at once, which must not show as "no leader". */
   @Test
-  @Tag("long")
   void callsThatRequireALeaderSurviveItsCrash() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("memory"), 3)) {
       int old = cluster.awaitLeader();

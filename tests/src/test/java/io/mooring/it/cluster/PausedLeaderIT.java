@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Pauses the leader and resumes it while clients wait for their answers. No reply may contain
  * outdated data. {@code -Dpauses.millis=200,500,…} sets other pauses.
  */
+@Tag("long")
 class PausedLeaderIT {
 
   private static final List<Duration> PAUSES =

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -107,6 +108,7 @@ class BadStartIT {
 
   @Test
   @Covers({"B63", "B65", "B73", "B76"})
+  @Tag("long")
   void refusesInvalidSettings() throws IOException {
     assertRefused(2, with("--data-dri=x"), "unknown flag \"--data-dri\"", "--data-dir?");
     assertRefused(1, with("stray"), "unexpected argument \"stray\"");
@@ -138,6 +140,7 @@ class BadStartIT {
 
   @Test
   @Covers("B72")
+  @Tag("long")
   void refusesUnusableDirectories() throws IOException {
     assertRefused(1, with("--data-dir=/proc/mooring"), "data-dir: /proc/mooring: ");
     Path file = Files.writeString(temp.resolve("file"), "a file");
@@ -155,6 +158,7 @@ class BadStartIT {
 
   @Test
   @Covers({"B67", "B73", "B88", "S18", "S21", "F20"})
+  @Tag("long")
   void refusesDirectoriesOfOtherMembers() throws IOException {
     ResponseHeader used = use(data());
     // As in etcd, settings for the first start of a cluster are ignored on later starts.
@@ -197,6 +201,7 @@ class BadStartIT {
   }
 
   @Test
+  @Tag("long")
   void aKeyOfTokensThatCannotBeUsedEndsTheStart() {
     String absent = temp.resolve("absent.pem").toString();
     assertRefused(

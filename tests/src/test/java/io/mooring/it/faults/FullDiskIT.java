@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * clean-up. If another program takes the last space, its last message says so. The test mounts a
  * disk of its own, and is skipped where Linux does not allow that.
  */
+@Tag("long")
 class FullDiskIT {
 
   private static final int VALUE_BYTES = 1 << 20;

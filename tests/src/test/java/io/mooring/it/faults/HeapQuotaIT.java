@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A member with a heap of 96 MB. Neither the data of the memory engine nor a burst of large writes
  * makes the JVM run out of memory.
  */
+@Tag("long")
 class HeapQuotaIT {
 
   private static final int VALUE_BYTES = 1_000_000;

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The space quota raises an alarm of the whole cluster. It lasts until the member that has raised
  * it has space again or no quota any more.
  */
+@Tag("long")
 class QuotaIT {
 
   private static final int VALUE_BYTES = 100_000;

@@ -33,11 +33,13 @@ import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A full store recovers without a tool or a restart. */
+@Tag("long")
 class QuotaRecoveryIT {
 
   private static final int QUOTA_BYTES = 4 << 20;

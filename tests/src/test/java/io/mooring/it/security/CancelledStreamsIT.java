@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The test writes HTTP/2 frames by hand, because the result depends on which frames arrive
  * together.
  */
+@Tag("long")
 class CancelledStreamsIT {
 
   private static final int STREAMS = 10_000;

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * for that loop.
  */
 @Tag("alone")
+@Tag("long")
 class LoginStormIT {
 
   private static final int CLIENTS = 10_000;

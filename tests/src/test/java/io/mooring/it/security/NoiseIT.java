@@ -27,10 +27,12 @@ import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that connect to the wrong port of a member, or connect before the member is ready. */
+@Tag("long")
 class NoiseIT {
 
   private static final int PATIENCE_MS = 10_000;

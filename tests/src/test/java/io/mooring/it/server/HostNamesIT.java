@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Host names in a real process, whose JVM resolves them from a file of the test alone. */
+@Tag("long")
 class HostNamesIT {
 
   @TempDir Path temp;
@@ -79,7 +80,6 @@ class HostNamesIT {
   }
 
   @Test
-  @Tag("long")
   void theCommandsVerifyANameWithAnUnderscore() throws IOException {
     Path hosts = Files.writeString(temp.resolve("hosts"), "127.0.0.1 localhost kv_1 kv_2\n");
     Duration validity = Duration.ofDays(30);

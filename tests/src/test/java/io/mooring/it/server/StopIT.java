@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,6 +64,7 @@ class StopIT {
   }
 
   @Test
+  @Tag("long")
   void stopsWithinASecondWhenOnlyIdleConnectionsAreOpen() throws Exception {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -81,6 +83,7 @@ class StopIT {
   }
 
   @Test
+  @Tag("long")
   void stopsWithinTwoSecondsWhileWaitingForAQuorum() {
     String peer = ServerProcess.url(Tools.freePort());
     List<String> flags =
@@ -124,6 +127,7 @@ class StopIT {
   }
 
   @Test
+  @Tag("long")
   void processEndsEvenIfTheStopFails() throws IOException {
     int port = Tools.freePort();
     try (ServerProcess server =
@@ -177,6 +181,7 @@ class StopIT {
   }
 
   @Test
+  @Tag("long")
   void stopCancelsUnfinishedCallsAfterSevenSeconds() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -191,6 +196,7 @@ class StopIT {
    * the member.
    */
   @Test
+  @Tag("long")
   void serverKeepsThePidOfTheLauncher() throws Exception {
     Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
     int port = Tools.freePort();

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code mooring bench} with servers in processes of their own, as a user would. */
+@Tag("long")
 class BenchIT {
 
   @TempDir Path data;
@@ -65,7 +66,6 @@ class BenchIT {
   }
 
   @Test
-  @Tag("long")
   void killsAndRestartsMembersAndGoesOn() {
     try (ServerProcess bench =
         bench(
@@ -98,7 +98,6 @@ class BenchIT {
   }
 
   @Test
-  @Tag("long")
   void drawsAGrowthCurve() throws IOException {
     Path markdown = pages.resolve("a.md");
     try (ServerProcess bench =

@@ -20,10 +20,12 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code mooring cluster} and {@code mooring demo} as a new user would. */
+@Tag("long")
 class LocalClusterIT {
 
   private static final int[] PORTS = {2379, 12380, 22379, 22380, 32379, 32380};

@@ -12,6 +12,7 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 public abstract class EngineCrashTck {
 
-  private static final int ROUNDS = Integer.getInteger("mooring.crash.rounds", 5);
+  private static final int ROUNDS = Integer.getInteger("mooring.crash.rounds", Volume.of(1, 5));
   private static final long SEED = Seed.of("mooring.crash.seed");
   private static final int LONGEST_LIFE_MS = 700;
 

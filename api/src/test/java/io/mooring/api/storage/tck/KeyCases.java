@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -75,8 +76,8 @@ abstract class KeyCases extends CompactionCases {
     }
     keys.add(run('k', 1_023));
     keys.add(run('k', 70_000));
-    keys.add(run('k', 1 << 20));
-    keys.add(run(0xff, 1 << 20));
+    keys.add(run('k', Volume.of(1 << 17, 1 << 20)));
+    keys.add(run(0xff, Volume.of(1 << 17, 1 << 20)));
     exerciseKeys(keys);
   }
 

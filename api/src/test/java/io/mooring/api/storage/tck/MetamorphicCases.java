@@ -13,6 +13,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 abstract class MetamorphicCases extends CrashCases {
 
-  private static final int STEPS = Integer.getInteger("tck.steps", 300);
+  private static final int STEPS = Integer.getInteger("tck.steps", Volume.of(150, 300));
   private static final List<Table> TABLES = List.of(Table.values());
 
   private record Held(Snapshot snapshot, ReferenceModel.Commit as) {}

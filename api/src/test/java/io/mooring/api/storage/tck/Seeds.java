@@ -1,6 +1,7 @@
 package io.mooring.api.storage.tck;
 
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import java.util.Random;
 
 /**
@@ -18,11 +19,11 @@ public final class Seeds {
     void run(Random random) throws Exception;
   }
 
-  /** Runs a test several times, each time with another seed. */
+  /** Runs a test several times, each time with another seed; a tenth as often in short form. */
   public static void run(int rounds, Body body) {
     Long fixed = Long.getLong("mooring.seed");
     long first = Seed.of("mooring.seed");
-    for (int i = 0; i < (fixed == null ? rounds : 1); i++) {
+    for (int i = 0; i < (fixed == null ? Volume.of((rounds + 9) / 10, rounds) : 1); i++) {
       long seed = fixed == null ? first + i : fixed;
       try {
         body.run(new Random(seed));

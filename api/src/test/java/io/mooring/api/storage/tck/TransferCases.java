@@ -16,6 +16,7 @@ import io.mooring.api.storage.transfer.RecordRange;
 import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +62,7 @@ abstract class TransferCases extends ConcurrencyCases {
 
   @Test
   void aLargeStoreIsLoadedInSeveralBatches() throws IOException {
-    byte[] payload = new byte[1_000];
+    byte[] payload = new byte[Volume.of(100, 1_000)];
     for (int i = 0; i < 20_000; i++) {
       new Random(i).nextBytes(payload);
       store.next().put(bytes("key" + i % 12_000), 0, payload.clone());

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NewestCacheTest {
@@ -61,6 +62,7 @@ class NewestCacheTest {
   }
 
   @Test
+  @Tag("long")
   void growsOnlyWhileKeysAreMissed() {
     NewestCache cache = new NewestCache(256 << 20);
     List<Row> rows =

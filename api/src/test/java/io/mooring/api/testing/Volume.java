@@ -1,0 +1,17 @@
+package io.mooring.api.testing;
+
+/**
+ * How much a random or large test tries. {@code mvn verify} runs its short form, by {@code
+ * -Dvolume=short}; every other run has the full one.
+ */
+public final class Volume {
+
+  private static final boolean SHORT = "short".equals(System.getProperty("volume"));
+
+  private Volume() {}
+
+  /** Returns the number of rounds, keys or the like for this run. */
+  public static int of(int inShortForm, int inFullForm) {
+    return SHORT ? inShortForm : inFullForm;
+  }
+}
