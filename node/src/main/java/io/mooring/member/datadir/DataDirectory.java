@@ -3,9 +3,6 @@ package io.mooring.member.datadir;
 import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -14,7 +11,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
@@ -50,23 +46,24 @@ public final class DataDirectory implements AutoCloseable {
   /** Where a restore prepares the member of a directory that exists already. */
   public static final String RESTORING = ".restoring";
 
-  private static final String LOCK = "LOCK";
   private static final List<String> OWN_ENTRIES =
-      List.of(LOCK, FormatFile.COPY, MemberFolder.NAME, "fixtures");
+      List.of(DirectoryLock.FILE, FormatFile.COPY, MemberFolder.NAME, "fixtures");
 
   private final Path root;
-  private final FileChannel lockChannel;
+  private final DirectoryLock lock;
+  private final Syncs syncs;
   private final FormatFile format;
   private final EngineGenerations engines;
   private final boolean fresh;
   private final Path log;
 
   private DataDirectory(
-      Path root, FileChannel lockChannel, FormatFile wanted, @Nullable Path walDir)
+      Path root, DirectoryLock lock, FormatFile wanted, @Nullable Path walDir, Syncs syncs)
       throws IOException {
     this.root = root;
-    this.lockChannel = lockChannel;
-    this.engines = new EngineGenerations(root);
+    this.lock = lock;
+    this.syncs = syncs;
+    this.engines = new EngineGenerations(root, syncs);
     FormatFile stored = MemberFolder.format(root);
     LogDirectory logDirectory = new LogDirectory(root, walDir);
     this.fresh = stored == null;
@@ -100,12 +97,21 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartException names the path and the remedy
    */
   public static DataDirectory open(Path path, FormatFile wanted, @Nullable Path walDir) {
+    return open(path, wanted, walDir, Syncs.ON);
+  }
+
+  /**
+   * Opens a directory whose changes may be left unsynced, see {@link #open(Path, FormatFile,
+   * Path)}.
+   */
+  public static DataDirectory open(
+      Path path, FormatFile wanted, @Nullable Path walDir, Syncs syncs) {
     Path root = path.toAbsolutePath().normalize();
     try {
       createOrCheck(root);
-      FileChannel lock = lock(root);
+      DirectoryLock lock = DirectoryLock.take(root);
       try {
-        return new DataDirectory(root, lock, wanted, walDir);
+        return new DataDirectory(root, lock, wanted, walDir, syncs);
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
@@ -124,7 +130,7 @@ public final class DataDirectory implements AutoCloseable {
       throw refuse(root, "is a link; remove it");
     }
     if (Files.exists(root)) {
-      FileChannel held = lock(root);
+      DirectoryLock held = DirectoryLock.take(root);
       try {
         new EngineGenerations(root).remove(root);
       } finally {
@@ -139,7 +145,7 @@ public final class DataDirectory implements AutoCloseable {
    * @param from is not open, and on the file system of {@code root}
    */
   public static void moveMember(Path from, Path root) throws IOException {
-    FileChannel held = lock(root);
+    DirectoryLock held = DirectoryLock.take(root);
     try {
       Files.move(
           from.resolve(MemberFolder.NAME),
@@ -184,7 +190,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       if (fresh) {
         engines.syncLive();
-        format.write(root.resolve(FormatFile.FILE));
+        format.write(root.resolve(FormatFile.FILE), syncs);
       }
       completeFormatFiles();
       Files.deleteIfExists(root.resolve(MemberFolder.FIRST_START));
@@ -197,7 +203,7 @@ public final class DataDirectory implements AutoCloseable {
   private void completeFormatFiles() {
     try {
       if (!Files.exists(root.resolve(FormatFile.FILE))) {
-        format.write(root.resolve(FormatFile.FILE));
+        format.write(root.resolve(FormatFile.FILE), syncs);
       }
       Path copy = root.resolve(FormatFile.COPY);
       FormatFile copied = FormatFile.readIfValid(root, FormatFile.COPY);
@@ -207,7 +213,7 @@ public final class DataDirectory implements AutoCloseable {
                 + " release needs a copy of member/FORMAT there",
             root);
       } else if (!format.equals(copied)) {
-        format.write(copy);
+        format.write(copy, syncs);
       }
     } catch (IOException e) {
       LOG.warn("data-dir: {}: FORMAT is not copied: {}", root, reason(e));
@@ -233,7 +239,7 @@ public final class DataDirectory implements AutoCloseable {
   @Override
   public void close() {
     try {
-      lockChannel.close();
+      lock.close();
     } catch (IOException e) {
       throw refuse(root, e);
     }
@@ -277,24 +283,6 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static FileChannel lock(Path root) throws IOException {
-    FileChannel channel =
-        FileChannel.open(
-            root.resolve(LOCK),
-            Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-            OwnerOnly.FILE);
-    try {
-      FileLock lock = channel.tryLock();
-      if (lock != null) {
-        return channel;
-      }
-    } catch (OverlappingFileLockException e) {
-      // Another node in this process has the lock; the message below is the same.
-    }
-    channel.close();
-    throw refuse(root, "in use by another process, which holds its LOCK");
-  }
-
   private void checkEngine() throws IOException {
     if (!Files.exists(root.resolve("member/CURRENT"))) {
       throw incomplete(root, "member/CURRENT");
@@ -320,18 +308,20 @@ public final class DataDirectory implements AutoCloseable {
           Long.toHexString(former.identity().memberId()));
       // It must be gone before the new folder has data, which it would seem to describe.
       Files.delete(root.resolve(FormatFile.COPY));
-      FormatFile.syncDirectory(root);
+      syncs.directory(root);
     }
     Path member = root.resolve(MemberFolder.NAME);
     if (!Files.isDirectory(member)) {
       Files.createDirectory(member, OwnerOnly.DIRECTORY);
     }
-    FormatFile.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
+    syncs.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
     Path created = logDirectory.create();
     engines.create();
-    FormatFile.syncDirectory(member);
-    FormatFile.syncDirectory(root);
-    syncParents(root);
+    syncs.directory(member);
+    syncs.directory(root);
+    if (syncs == Syncs.ON) {
+      syncParents(root);
+    }
     return created;
   }
 

@@ -43,6 +43,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   private final Path root;
   private final Path member;
+  private final Syncs syncs;
   private final DirectorySync sync;
 
   /** Makes creations and renames in a directory durable. */
@@ -54,11 +55,20 @@ public final class EngineGenerations implements EngineDirectories {
   private record Announced(String name, EntryId last) {}
 
   public EngineGenerations(Path root) {
-    this(root, FormatFile::syncDirectory);
+    this(root, Syncs.ON);
+  }
+
+  EngineGenerations(Path root, Syncs syncs) {
+    this(root, syncs, syncs::directory);
   }
 
   /** For tests that watch the syncs. */
   public EngineGenerations(Path root, DirectorySync sync) {
+    this(root, Syncs.ON, sync);
+  }
+
+  private EngineGenerations(Path root, Syncs syncs, DirectorySync sync) {
+    this.syncs = syncs;
     this.root = root;
     this.member = root.resolve("member");
     this.sync = sync;
@@ -213,6 +223,6 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   private void write(String file, String text) throws IOException {
-    FormatFile.replace(member.resolve(file), text.getBytes(StandardCharsets.UTF_8));
+    syncs.replace(member.resolve(file), text.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -1,19 +1,15 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
 import io.mooring.base.Version;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,8 +120,8 @@ public record FormatFile(
     }
   }
 
-  /** Writes the file atomically and durably. */
-  void write(Path file) throws IOException {
+  /** Writes the file atomically. */
+  void write(Path file, Syncs syncs) throws IOException {
     String text =
         """
         product=mooring
@@ -143,29 +139,7 @@ public record FormatFile(
                 Long.toHexString(identity.clusterId()),
                 Long.toHexString(identity.memberId()),
                 writtenBy);
-    replace(file, text.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Replaces a file atomically and durably: writes a new one, syncs it and renames it. */
-  static void replace(Path file, byte[] content) throws IOException {
-    Path fresh = file.resolveSibling(file.getFileName() + ".tmp");
-    Files.deleteIfExists(fresh);
-    try (FileChannel channel =
-        FileChannel.open(
-            fresh,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            OwnerOnly.FILE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(content);
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
-    }
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
-    Path parent = file.getParent();
-    if (parent != null) {
-      syncDirectory(parent);
-    }
+    syncs.replace(file, text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Makes creations and renames in a directory durable. */

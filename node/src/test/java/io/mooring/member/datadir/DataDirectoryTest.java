@@ -199,7 +199,7 @@ class DataDirectoryTest {
   @Covers({"S17", "B72"})
   void aDirectoryInUseIsRefusedAndUsableAfterwards() {
     DataDirectory holder = DataDirectory.open(root(), lmdb);
-    assertRefused(lmdb, "in use by another process");
+    assertRefused(lmdb, "in use by another member of this process");
     holder.close();
     DataDirectory.open(root(), lmdb).close();
   }

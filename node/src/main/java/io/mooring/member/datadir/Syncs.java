@@ -1,0 +1,53 @@
+package io.mooring.member.datadir;
+
+import io.mooring.base.OwnerOnly;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
+
+/** Whether changes of a data directory are made durable. All methods block. */
+public enum Syncs {
+  ON,
+  /** For unsafe-no-fsync: a first start has a dozen syncs, which may take most of its time. */
+  OFF;
+
+  public static Syncs of(boolean syncs) {
+    return syncs ? ON : OFF;
+  }
+
+  /** Makes creations and renames in a directory durable. */
+  void directory(Path directory) throws IOException {
+    if (this == ON) {
+      FormatFile.syncDirectory(directory);
+    }
+  }
+
+  /** Replaces a file atomically: writes a new one, syncs it and renames it. */
+  void replace(Path file, byte[] content) throws IOException {
+    Path fresh = file.resolveSibling(file.getFileName() + ".tmp");
+    Files.deleteIfExists(fresh);
+    try (FileChannel channel =
+        FileChannel.open(
+            fresh,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            OwnerOnly.FILE)) {
+      ByteBuffer bytes = ByteBuffer.wrap(content);
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      if (this == ON) {
+        channel.force(true);
+      }
+    }
+    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+    Path parent = file.getParent();
+    if (parent != null) {
+      directory(parent);
+    }
+  }
+}
