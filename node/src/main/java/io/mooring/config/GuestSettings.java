@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GuestSettings {
 
-  private static final String ANY_LOCAL_PORT = "http://127.0.0.1:0";
-
   /** The program's own logging back end decides about these. */
   private static final List<String> LOG_FLAGS =
       List.of(
@@ -110,12 +108,12 @@ public final class GuestSettings {
   private static void addClientUrls(Settings own, Map<String, String> flags) {
     boolean listens = isGiven(own, "listen-client-urls");
     if (!listens) {
-      flags.put("listen-client-urls", ANY_LOCAL_PORT);
+      flags.put("listen-client-urls", anyLocalPort(own, ""));
     }
     if (!isGiven(own, "advertise-client-urls")) {
       flags.put(
           "advertise-client-urls",
-          listens ? reachable(own.get("listen-client-urls")) : ANY_LOCAL_PORT);
+          listens ? reachable(own.get("listen-client-urls")) : anyLocalPort(own, ""));
     }
   }
 
@@ -126,13 +124,19 @@ public final class GuestSettings {
     if (!isGiven(own, "initial-advertise-peer-urls")) {
       advertised = inInitialCluster(own);
       if (advertised.isEmpty()) {
-        advertised = listens ? reachable(own.get("listen-peer-urls")) : ANY_LOCAL_PORT;
+        advertised = listens ? reachable(own.get("listen-peer-urls")) : anyLocalPort(own, "peer-");
       }
       flags.put("initial-advertise-peer-urls", advertised);
     }
     if (!listens) {
       flags.put("listen-peer-urls", advertised);
     }
+  }
+
+  /** Returns the default URL, which has TLS if the flags with a prefix provide a certificate. */
+  private static String anyLocalPort(Settings own, String prefix) {
+    boolean secure = isGiven(own, prefix + "cert-file") || own.get(prefix + "auto-tls").isTrue();
+    return (secure ? "https" : "http") + "://127.0.0.1:0";
   }
 
   private static String inInitialCluster(Settings own) {

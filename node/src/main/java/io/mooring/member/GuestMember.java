@@ -50,6 +50,9 @@ public final class GuestMember {
   /** A segment of the log is this part of the memory budget: a small member writes little. */
   private static final int SEGMENT_PART = 64;
 
+  /** Segments are allocated in advance for the sake of syncs; without those, small ones will do. */
+  private static final long UNSYNCED_SEGMENT_BYTES = 1 << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(GuestMember.class);
 
   /** Learns why a member that served has stopped by itself. Called when everything is closed. */
@@ -62,8 +65,6 @@ public final class GuestMember {
   }
 
   private record Fault(FatalReason reason, Throwable cause) {}
-
-  private record Started(NodeConfig config, MemberInfo info) {}
 
   private final GuestSettings settings;
   private final Host host;
@@ -79,7 +80,8 @@ public final class GuestMember {
   private final CompletableFuture<@Nullable RuntimeException> closed = new CompletableFuture<>();
 
   private volatile @Nullable Path temporary;
-  private volatile @Nullable Started started;
+  private volatile GuestSettings inForce;
+  private volatile @Nullable MemberInfo info;
   private volatile @Nullable MemberCore core;
   private volatile @Nullable Node node;
   private volatile boolean removed;
@@ -91,12 +93,15 @@ public final class GuestMember {
 
   GuestMember(GuestSettings settings, Resources resources, Listener listener, Hooks hooks) {
     this.settings = settings;
+    this.inForce = settings;
     this.listener = listener;
     this.host =
         new Host(
             resources,
             "mooring-" + settings.config().name() + "-",
-            resources.smaller(LogConfig.SEGMENT_BYTES, SEGMENT_PART),
+            settings.config().disk().syncs()
+                ? resources.smaller(LogConfig.SEGMENT_BYTES, SEGMENT_PART)
+                : UNSYNCED_SEGMENT_BYTES,
             this::fatal,
             this::removed,
             hooks);
@@ -193,7 +198,8 @@ public final class GuestMember {
     if (!settings.hasDataDir()) {
       chosen.put("data-dir", createTemporary().toString());
     }
-    NodeConfig config = settings.with(chosen).config();
+    inForce = settings.with(chosen);
+    NodeConfig config = config();
     settings.notes().forEach(note -> LOG.info("{}", note));
     settings.config().warnings().forEach(warning -> LOG.warn("{}", warning));
     Node serving = Node.start(config, host, this::checked);
@@ -221,7 +227,7 @@ public final class GuestMember {
   }
 
   private void checked(MemberCore built) {
-    started = new Started(built.config(), built.info());
+    info = built.info();
     core = built;
     if (stopper.get() != null) {
       built.abort(); // the stop may have found no core
@@ -364,22 +370,29 @@ public final class GuestMember {
     return served.getNow(false) && stopper.get() == null;
   }
 
+  /** Whether the member runs, and believes that it leads. */
+  public boolean isLeader() {
+    Node running = node();
+    return running != null && running.core().raft().status().leaderId() == info().memberId();
+  }
+
+  /** From the start on, the settings with real ports and the real data directory. */
+  public GuestSettings settingsInForce() {
+    return inForce;
+  }
+
+  /** See {@link #settingsInForce}. */
+  public NodeConfig config() {
+    return inForce.config();
+  }
+
   /**
-   * The settings in force, with real ports and the real data directory; also after the stop.
+   * The ids of member and cluster; also after the stop.
    *
    * @throws IllegalStateException before the member has opened its data directory
    */
-  public NodeConfig config() {
-    return identity().config;
-  }
-
-  /** Like {@link #config}, the ids of member and cluster and the name of the engine. */
   public MemberInfo info() {
-    return identity().info;
-  }
-
-  private Started identity() {
-    Started known = started;
+    MemberInfo known = info;
     if (known == null) {
       throw new IllegalStateException("the member has not started");
     }

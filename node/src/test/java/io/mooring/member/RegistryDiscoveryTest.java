@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.mooring.MemberException;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.base.StartException;
 import io.mooring.net.client.MemberConnection;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
@@ -28,11 +28,11 @@ class RegistryDiscoveryTest {
   void theFirstMembersToRegisterFormTheCluster() {
     try (TestNode registry = TestNode.start(directory.resolve("registry"), "memory")) {
       assertThatThrownBy(() -> start(registry, "a"))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(MemberException.class)
           .hasMessageContaining("discovery: size key not found");
       put(registry, SIZE, "few");
       assertThatThrownBy(() -> start(registry, "a"))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(MemberException.class)
           .hasMessageContaining("discovery: size key is bad: \"few\"");
       put(registry, SIZE, "2");
       CompletableFuture<TestNode> first = CompletableFuture.supplyAsync(() -> start(registry, "a"));
@@ -41,7 +41,7 @@ class RegistryDiscoveryTest {
         put(second, "key", "value");
         assertThat(get(other, "key")).isEqualTo("value");
         assertThatThrownBy(() -> start(registry, "c"))
-            .isInstanceOf(StartException.class)
+            .isInstanceOf(MemberException.class)
             .hasMessageContaining("discovery: cluster is full: 2 other members");
       }
     }

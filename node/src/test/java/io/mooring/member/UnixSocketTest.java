@@ -3,7 +3,7 @@ package io.mooring.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.StartException;
+import io.mooring.MemberException;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -65,7 +65,7 @@ class UnixSocketTest {
       assertThat(get(client(0), "/health")).contains("200 OK", "\"health\":\"true\"");
       assertThat(get(client(1), "/health")).contains("200 OK", "\"health\":\"true\"");
       assertThatThrownBy(() -> start(0))
-          .isInstanceOf(StartException.class)
+          .isInstanceOf(MemberException.class)
           .hasMessageContaining("client0: cannot listen: Address already in use");
     }
     assertThat(client(0)).as("a member deletes the file when it stops").doesNotExist();
@@ -75,7 +75,7 @@ class UnixSocketTest {
   void aFileThatIsNoSocketIsNotDeleted() throws Exception {
     Files.writeString(client(0), "valuable");
     assertThatThrownBy(() -> start(0))
-        .isInstanceOf(StartException.class)
+        .isInstanceOf(MemberException.class)
         .hasMessageContaining("the path exists, and is not a socket");
     assertThat(client(0)).hasContent("valuable");
   }

@@ -1,18 +1,16 @@
 package io.mooring.testing;
 
+import io.mooring.MemberBuilder;
+import io.mooring.MemberException;
+import io.mooring.MooringMember;
 import io.mooring.api.storage.EngineProvider;
-import io.mooring.config.CommandLineParser;
-import io.mooring.config.NodeConfig;
-import io.mooring.config.Settings;
-import io.mooring.member.Node;
+import io.mooring.base.Resources;
+import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TestNode implements AutoCloseable {
 
-  private final Node node;
-  private final AtomicReference<Throwable> fault;
+  private final MooringMember member;
+  private final CompletableFuture<MemberException> fault;
 
-  private TestNode(Node node, AtomicReference<Throwable> fault) {
-    this.node = node;
+  private TestNode(MooringMember member, CompletableFuture<MemberException> fault) {
+    this.member = member;
     this.fault = fault;
   }
 
@@ -47,30 +45,18 @@ public final class TestNode implements AutoCloseable {
    * @param engine null to name none
    */
   public static TestNode start(Path dataDir, @Nullable String engine, String... flags) {
-    List<String> args =
-        new ArrayList<>(
-            List.of(
-                "--data-dir",
-                dataDir.toString(),
-                "--listen-client-urls",
-                "http://127.0.0.1:0",
-                "--advertise-client-urls",
-                "http://127.0.0.1:0",
-                "--listen-peer-urls",
-                "http://127.0.0.1:0"));
+    CompletableFuture<MemberException> fault = new CompletableFuture<>();
+    MemberBuilder builder =
+        MooringMember.builder()
+            .dataDir(dataDir)
+            .set("unsafe-no-fsync", "true") // no test of this kind loses power
+            .memoryBudget(Resources.PROCESS.heapBytes())
+            .eventLoops(Resources.PROCESS.processors())
+            .onFatal(fault::complete);
     if (engine != null) {
-      args.add("--storage-engine=" + engine);
+      builder.engine(engine);
     }
-    args.addAll(List.of(flags));
-    AtomicReference<Throwable> fault = new AtomicReference<>();
-    Settings settings =
-        Settings.resolve(CommandLineParser.parse(args.toArray(String[]::new)).flags(), Map.of());
-    Node node =
-        Node.start(
-            NodeConfig.read(settings, engineNames()),
-            (where, cause) ->
-                fault.compareAndSet(null, new AssertionError("fatal in " + where, cause)));
-    return new TestNode(node, fault);
+    return new TestNode(builder.flags(flags).start(), fault);
   }
 
   /** The bound port of the first client URL. */
@@ -80,14 +66,20 @@ public final class TestNode implements AutoCloseable {
 
   /** Returns the port of a client URL; those for HTTP alone come last. */
   public int clientPort(int index) {
-    return node.clientPorts().get(index);
+    String urls =
+        member.setting("listen-client-urls") + "," + member.setting("listen-client-http-urls");
+    return Stream.of(urls.split(","))
+        .map(url -> URI.create(url).getPort())
+        .distinct()
+        .toList()
+        .get(index);
   }
 
   /** Stops the member, and fails if it had a fatal error at any time. */
   @Override
   public void close() {
-    node.close();
-    Throwable met = fault.get();
+    member.close();
+    Throwable met = fault.getNow(null);
     if (met != null) {
       throw new AssertionError("the member met a fatal fault", met);
     }
