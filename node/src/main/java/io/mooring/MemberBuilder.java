@@ -20,8 +20,9 @@ import java.util.function.Consumer;
 
 /**
  * Collects the settings of a {@link MooringMember}. {@link #set} takes every flag of the server by
- * its name; the other methods stand for the common ones, and name them. The last value of a flag
- * counts. Values are checked together, by {@link #build} or a start.
+ * its name; the other methods stand for the common ones, and name them. Of two values for a flag
+ * the last counts; those of {@code engine-option} add up. Values are checked together, by {@link
+ * #build} or a start.
  *
  * <p>The defaults are those of the server, except for the data directory, the URLs, the memory and
  * the threads. One thread at a time.
@@ -48,7 +49,8 @@ public final class MemberBuilder {
    *     one
    */
   public MemberBuilder set(String flag, String value) {
-    flags.put(checkName(flag), Objects.requireNonNull(value, flag));
+    Objects.requireNonNull(value, checkName(flag));
+    flags.merge(flag, value, (first, last) -> CommandLineParser.repeated(flag, first, last));
     return this;
   }
 
@@ -69,7 +71,7 @@ public final class MemberBuilder {
     if (parsed.action() != CommandLineParser.Action.START) {
       throw new IllegalArgumentException("--help and --version are no settings of a member");
     }
-    flags.putAll(parsed.flags());
+    parsed.flags().forEach(this::set);
     return this;
   }
 
@@ -114,6 +116,19 @@ public final class MemberBuilder {
    */
   public MemberBuilder engine(String name) {
     return set("storage-engine", name);
+  }
+
+  /**
+   * Adds to {@code engine-option}.
+   *
+   * @param name an option of the member's engine, such as {@code cache-bytes}
+   * @param value as on the command line
+   * @return this builder
+   */
+  public MemberBuilder engineOption(String name, String value) {
+    return set(
+        "engine-option",
+        Objects.requireNonNull(name, "name") + "=" + Objects.requireNonNull(value, name));
   }
 
   /**

@@ -30,6 +30,8 @@ class MemberBuilderTest {
     assertRefused(b -> b.flags("--help"), "no settings of a member");
     assertRefused(b -> b.engine("bolt"), "lmdb, memory, rocksdb");
     assertRefused(b -> b.set("data-dir", ""), "leave it out for a temporary directory");
+    assertRefused(
+        b -> b.engineOption("colour", "red").engineOption("cache-bytes", "1GiB"), "colour");
     assertRefused(b -> b.clientUrls(), "at least one URL");
     assertRefused(b -> b.clientUrls("localhost:2379"), "listen-client-urls");
     assertRefused(

@@ -73,8 +73,7 @@ public final class CommandLineParser {
     Flag flag = FlagCatalogue.instance().find(name);
     if (flag != null) {
       String value = equals < 0 ? value(flag) : body.substring(equals + 1);
-      boolean adds = flag.kind() == Flag.Kind.PAIRS;
-      flags.merge(name, value, (first, last) -> adds ? first + "\n" + last : last);
+      flags.merge(name, value, (first, last) -> repeated(name, first, last));
       return;
     }
     switch (name) {
@@ -86,6 +85,12 @@ public final class CommandLineParser {
       }
       default -> unknown(name, equals < 0);
     }
+  }
+
+  /** Returns the value of a flag that is given twice. */
+  public static String repeated(String name, String first, String last) {
+    Flag flag = FlagCatalogue.instance().find(name);
+    return flag != null && flag.kind() == Flag.Kind.PAIRS ? first + "\n" + last : last;
   }
 
   /** Returns the value of a flag without "=". */

@@ -114,8 +114,11 @@ public final class GuestMember {
    */
   public static GuestSettings settings(Map<String, String> flags) {
     try {
-      return GuestSettings.read(flags, Engines.find().names(), GuestMember::storedEngine);
-    } catch (ConfigException e) {
+      Engines engines = Engines.find();
+      GuestSettings read = GuestSettings.read(flags, engines.names(), GuestMember::storedEngine);
+      engines.configure(read.config().engine(), read.config()); // checks its options
+      return read;
+    } catch (ConfigException | StartException e) {
       throw new IllegalArgumentException(e.getMessage());
     }
   }

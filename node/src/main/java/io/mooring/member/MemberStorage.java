@@ -28,6 +28,7 @@ import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.Syncs;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.Recovery;
 import io.mooring.read.SpaceQuota;
@@ -101,7 +102,10 @@ public final class MemberStorage {
     Bootstrap bootstrap = owner == null ? Bootstrap.of(config, probe) : Bootstrap.known(owner);
     DataDirectory directory =
         DataDirectory.open(
-            config.dataDir(), configured.format(bootstrap.identity()), config.disk().walDir());
+            config.dataDir(),
+            configured.format(bootstrap.identity()),
+            config.disk().walDir(),
+            Syncs.of(config.disk().syncs()));
     EngineEvents events = new EngineEvents(fatal);
     MvccEngine engine = null;
     SegmentLog log = null;

@@ -82,7 +82,7 @@ class MembersTest {
       assertThat(self.getID()).isEqualTo(header.getMemberId());
       assertThat(self.getName()).isEqualTo("one");
       assertThat(self.getPeerURLsList()).containsExactly("http://localhost:2380");
-      assertThat(self.getClientURLsList()).containsExactly("http://127.0.0.1:0");
+      assertThat(self.getClientURLsList()).containsExactly("http://127.0.0.1:" + node.clientPort());
     }
     String[] others = {
       "--name", "two", "--initial-cluster", "three=http://elsewhere:1",

@@ -49,6 +49,10 @@ public final class TestNode implements AutoCloseable {
     MemberBuilder builder =
         MooringMember.builder()
             .dataDir(dataDir)
+            .clientUrls("http://127.0.0.1:0")
+            .peerUrls("http://127.0.0.1:0")
+            // The ids that etcd has by default follow from it.
+            .set("initial-advertise-peer-urls", "http://localhost:2380")
             .set("unsafe-no-fsync", "true") // no test of this kind loses power
             .memoryBudget(Resources.PROCESS.heapBytes())
             .eventLoops(Resources.PROCESS.processors())
