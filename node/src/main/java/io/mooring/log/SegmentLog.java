@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentLog {
 
-  private static final int START_BUFFER_BYTES = 1 << 20;
+  /** Enough for a member that is hardly used, such as that of a test. */
+  private static final int START_BUFFER_BYTES = 32 << 10;
+
+  /** The next size, so that growing groups do not replace the buffer again and again. */
+  private static final int BUSY_BUFFER_BYTES = 1 << 20;
 
   private final FileStore store;
   private final LogConfig config;
@@ -344,7 +348,7 @@ public final class SegmentLog {
   /** Encodes a group into the buffer; returns the state of the log after it. */
   private LogTail encode(Append append, long bytes) {
     if (buffer.capacity() < bytes) {
-      buffer = ByteBuffer.allocateDirect(Math.toIntExact(bytes));
+      buffer = ByteBuffer.allocateDirect(Math.toIntExact(Math.max(bytes, BUSY_BUFFER_BYTES)));
     }
     buffer.clear();
     HardState hardState = append.hardState() == null ? tail.hardState() : append.hardState();
