@@ -25,11 +25,25 @@ public final class Sources {
     return at;
   }
 
+  /** Returns the directories of the modules, also of those beneath {@code client}. */
+  public static List<Path> modules() {
+    try (Stream<Path> found = Files.walk(root(), 2)) {
+      return found
+          .filter(path -> !path.equals(root()) && !path.startsWith(root().resolve("examples")))
+          .filter(path -> !path.startsWith(root().resolve("target")))
+          .filter(path -> Files.exists(path.resolve("pom.xml")))
+          .sorted()
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Returns the handwritten Java files of every module, main and tests, in a stable order. */
   public static List<Path> javaFiles() {
     List<Path> files = new ArrayList<>();
-    try (Stream<Path> modules = Files.list(root())) {
-      for (Path module : modules.filter(path -> Files.exists(path.resolve("pom.xml"))).toList()) {
+    try {
+      for (Path module : modules()) {
         for (String kind : List.of("src/main/java", "src/test/java")) {
           Path directory = module.resolve(kind);
           if (Files.isDirectory(directory)) {

@@ -6,7 +6,6 @@ import io.mooring.api.testing.Covers;
 import io.mooring.testing.Sources;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,15 +28,13 @@ class LibrariesTest {
 
   @Test
   @Covers("X21")
-  void everyVersionIsExact() throws IOException {
+  void everyVersionIsExact() {
     List<String> versions = new ArrayList<>();
-    try (Stream<Path> modules = Files.list(Sources.root())) {
-      for (Path module : Stream.concat(modules, Stream.of(Sources.root())).toList()) {
-        Path pom = module.resolve("pom.xml");
-        Matcher matcher = VERSION.matcher(Files.exists(pom) ? Sources.read(pom) : "");
-        while (matcher.find()) {
-          versions.add(matcher.group(2));
-        }
+    for (Path module :
+        Stream.concat(Sources.modules().stream(), Stream.of(Sources.root())).toList()) {
+      Matcher matcher = VERSION.matcher(Sources.read(module.resolve("pom.xml")));
+      while (matcher.find()) {
+        versions.add(matcher.group(2));
       }
     }
     assertThat(versions)

@@ -28,13 +28,28 @@ final class SourceRules {
   private static final String TESTS = "/src/test/|^bench/";
   private static final String NOT_NODE = "^(?!node/src/main/)";
 
+  /** The modules that no simulation runs. */
+  private static final String TOOLS = "^(cli|testkit|client)/|";
+
+  /** Also in strings and comments: the name of a class or a handler is enough to depend on it. */
+  private static final Ban VERTX_INTERNALS =
+      Ban.of(
+          "io\\.vertx\\.([a-z]+\\.)*(impl|internal|spi\\.transport)\\.|\"handler\"",
+          "a class of the package net.vertx",
+          "/io/mooring/(net/vertx|tidy)/|^client/vertx/.*/ClusterManagerProvider\\.java$");
+
+  private static final Pattern COMMENT_OR_LITERAL =
+      Pattern.compile(
+          "//[^\\n]*|/\\*.*?\\*/|\"\"\".*?\"\"\""
+              + "|\"(?:\\\\.|[^\"\\\\\\n])*+\"|'(?:\\\\.|[^'\\\\])*+'",
+          Pattern.DOTALL);
+
   private static final List<Ban> BANS =
       List.of(
           Ban.of(
               "currentTimeMillis|Instant\\.now\\(|Clock\\.system",
               "Loop.nowNs, or a time that is passed in",
-              "/io/mooring/(eventloop|member|server|cli|metrics)/|/base/TemporaryDirectory|"
-                  + TESTS),
+              "/io/mooring/(eventloop|member|metrics)/|/base/TemporaryDirectory|" + TOOLS + TESTS),
           Ban.of(
               "nanoTime\\(",
               "Loop.nowNs, or a time that is passed in",
@@ -42,11 +57,19 @@ final class SourceRules {
           Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", NOWHERE),
           Ban.of(
               "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep", "a latch, Awaitility, a clock", "^bench/"),
-          Ban.of("System\\.(out|err)\\b", "the log", "/server/Main\\.java$|" + TESTS),
+          Ban.of("System\\.(out|err)\\b", "the log", "^cli/.*/server/Main\\.java$|" + TESTS),
           Ban.of(
               "(?<!currentThread\\(\\))\\.(interrupt|shutdownNow)\\(\\)",
               "nobody's: an interrupt closes a file channel for everyone; end tasks by a flag",
               TESTS),
+          Ban.of(
+              "System\\.(setProperty|getenv|exit)\\b|addShutdownHook|\\.halt\\(",
+              "a setting or a callback: a member may run inside another program",
+              NOT_NODE),
+          Ban.of(
+              "\\b(maxMemory|availableProcessors)\\(",
+              "Resources: a member inside another program has only a share",
+              "/base/Resources\\.java$|" + NOT_NODE),
           Ban.of("printStackTrace\\(", "the log", NOWHERE),
           Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", NOWHERE),
           Ban.of(
@@ -80,16 +103,23 @@ final class SourceRules {
       }
     }
     String code = withoutStrings(text);
-    for (Ban ban : BANS) {
-      if (!ban.allowed().matcher(name).find()) {
-        Matcher matcher = ban.pattern().matcher(code);
-        while (matcher.find()) {
-          long line = code.substring(0, matcher.start()).lines().count();
-          faults.add(
-              name + ":" + line + ": " + matcher.group() + " is banned: use " + ban.instead());
-        }
+    BANS.forEach(ban -> find(ban, name, code, faults));
+    find(VERTX_INTERNALS, name, text, faults);
+  }
+
+  private static void find(Ban ban, String name, String text, List<String> faults) {
+    if (!ban.allowed().matcher(name).find()) {
+      Matcher matcher = ban.pattern().matcher(text);
+      while (matcher.find()) {
+        long line = text.substring(0, matcher.start() + 1).lines().count();
+        faults.add(name + ":" + line + ": " + matcher.group() + " is banned: use " + ban.instead());
       }
     }
+  }
+
+  /** Returns a source without its comments and literals. */
+  static String code(String text) {
+    return COMMENT_OR_LITERAL.matcher(text).replaceAll(" ");
   }
 
   /**

@@ -8,9 +8,11 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.mooring.api.testing.Covers;
 import io.mooring.testing.Sources;
+import io.mooring.tidy.ClassRules.Rule;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,22 +24,35 @@ import org.junit.jupiter.api.Test;
  */
 class TidyTest {
 
+  private static final Map<String, String> SOURCES = new TreeMap<>();
+
   @BeforeAll
-  static void readOnlyOurClasses() {
+  static void readOnlyOurCode() {
+    Sources.javaFiles().forEach(file -> SOURCES.put(Sources.name(file), Sources.read(file)));
     ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
   }
 
   @Test
   @Covers({"J2", "J7"})
   void sourcesKeepTheRules() {
-    Map<String, String> texts = new TreeMap<>();
-    Sources.javaFiles().forEach(file -> texts.put(Sources.name(file), Sources.read(file)));
-    assertThat(SourceRules.check(texts)).isEmpty();
+    assertThat(SourceRules.check(SOURCES)).isEmpty();
+  }
+
+  @Test
+  void noPackageUsesOneThatIsNotBelowIt() {
+    assertThat(mainSources()).hasSizeGreaterThan(500);
+    assertThat(new ImportRules(ImportRules.LAYERS).check(mainSources())).isEmpty();
+  }
+
+  private static Map<String, String> mainSources() {
+    Map<String, String> main = new TreeMap<>(SOURCES);
+    main.keySet().removeIf(name -> !name.contains("/src/main/"));
+    return main;
   }
 
   @Test
   @Covers("X18")
-  void packagesHaveOnlyAllowedDependencies() {
+  void classesKeepTheirGuarantees() {
     Pattern generatedOrTest = Pattern.compile("/io/mooring/api/(\\w+pb|health|testing)/");
     JavaClasses classes =
         new ClassFileImporter()
@@ -46,18 +61,45 @@ class TidyTest {
             .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("io.mooring");
     assertThat(classes).hasSizeGreaterThan(50);
-    assertThat(ImportRules.violations(classes, ImportRules.TABLE)).isEmpty();
+    assertThat(ClassRules.violations(classes, ClassRules.RULES)).isEmpty();
   }
 
   @Test
-  void theImportCheckerFindsForbiddenDependencies() {
+  void theLayerCheckerFindsEachFault() {
+    assertThat(layerFaults("top", "import io.mooring.left.X;")).isEmpty();
+    assertThat(layerFaults("low.a", "import io.mooring.low.b.X;")).isEmpty();
+    assertThat(layerFaults("low", "/** {@link io.mooring.top.X} */")).isEmpty();
+    assertThat(layerFaults("left", "import static io.mooring.top.X.y;"))
+        .containsExactly("F uses io.mooring.top.X, which is not below left");
+    assertThat(layerFaults("left", "class F { char c = '\"'; io.mooring.right.X x; }")).hasSize(1);
+    assertThat(layerFaults("low", "import io.mooring.low.high.X;")).hasSize(1);
+    assertThat(layerFaults("top", "import io.mooring.X;")).hasSize(1);
+    assertThat(layerFaults("lowest", ""))
+        .containsExactly("the package io.mooring.lowest has no layer in ImportRules");
+    assertThat(layerFaults("top.below", "")).hasSize(1);
+  }
+
+  private static Set<String> layerFaults(String from, String text) {
+    return new ImportRules(". low.high\ntop\nleft right\nlow..")
+        .check(Map.of("F", "package io.mooring." + from + ";\n" + text));
+  }
+
+  @Test
+  void theClassCheckerFindsForbiddenDependencies() {
     JavaClasses sample = new ClassFileImporter().importClasses(KnowsRandom.class);
-    ImportRules.Row never = ImportRules.Row.never("io.mooring.tidy..", "java.util.Random");
-    ImportRules.Row only = ImportRules.Row.only("io.mooring.tidy..", "java.lang..");
-    assertThat(ImportRules.violations(sample, List.of(never))).hasSize(1);
-    assertThat(ImportRules.violations(sample, List.of(only))).hasSize(1);
-    ImportRules.Row fine = ImportRules.Row.never("io.mooring.tidy..", "java.util.Rand");
-    assertThat(ImportRules.violations(sample, List.of(fine))).isEmpty();
+    for (Rule broken :
+        List.of(
+            Rule.never("", ".tidy..", "java.util.Random"),
+            Rule.reserved("", "java.util.Random", ".base"),
+            new Rule("", ".tidy", "", "*", ".tidy java.lang.."))) {
+      assertThat(ClassRules.violations(sample, List.of(broken))).as("%s", broken).hasSize(1);
+    }
+    List<Rule> kept =
+        List.of(
+            Rule.never("", ".tidy..", "java.util.Rand"),
+            Rule.reserved("", "java.util.Random", ".tidy.TidyTest"),
+            Rule.only("", ".tidy", ".base"));
+    assertThat(ClassRules.violations(sample, kept)).isEmpty();
   }
 
   @Test
@@ -70,6 +112,10 @@ class TidyTest {
     assertFault(name, "class X { void f() { Thread.sl" + "eep(1); } }", "a latch");
     assertFault(name, "class X { void f() { System.o" + "ut.println(); } }", "the log");
     assertFault(name, "class X { syn" + "chronized void f() {} }", "confinement");
+    assertFault(name, "class X { String s = System.get" + "env(); }", "another program");
+    assertFault(name, "class X { long n = runtime.max" + "Memory(); }", "Resources");
+    assertFault(name, "import io.vertx.core.net.impl.ConnectionBase;", "net.vertx");
+    assertFault(name, "class X { Object o = pipeline.get(\"handler\"); }", "net.vertx");
     assertFault(name, "// TO" + "DO later\nclass X {}", "issue number");
     assertFault(name, "class X {}" + " ".repeat(100), "over 100 columns");
   }
@@ -79,7 +125,7 @@ class TidyTest {
     String name = "node/src/main/java/io/mooring/machine/X.java";
     String good = "// TO" + "DO #12 until then\nclass X { String s = \"Thread.sl" + "eep(1)\"; }\n";
     assertThat(SourceRules.check(Map.of(name, good))).isEmpty();
-    String server = "node/src/main/java/io/mooring/server/X.java";
+    String server = "node/src/main/java/io/mooring/member/X.java";
     String clock = "class X { long t = System.current" + "TimeMillis(); }";
     assertThat(SourceRules.check(Map.of(server, clock))).isEmpty();
   }
