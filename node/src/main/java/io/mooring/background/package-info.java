@@ -3,6 +3,8 @@
  * members; every member breaks expired pins, maintains its space alarm, reports the state of the
  * cluster, and notices its own removal. Everything runs on the background loop, on its monotonic
  * clock, and never changes replicated state except by proposals.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.background;

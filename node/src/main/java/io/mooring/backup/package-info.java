@@ -9,6 +9,8 @@
  *
  * <p>It also loads such a backup, of etcd or Mooring, into a new engine of any kind. The package
  * {@code backup.bolt} knows the format of the file, this one what etcd keeps in it.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.backup;

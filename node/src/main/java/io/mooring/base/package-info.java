@@ -1,10 +1,12 @@
 /**
- * Assertions, counters, log limits and the buffer that encodes responses: small tools without state
- * of their own that every package may use.
+ * What every package of a member may use: the table of limits, the member's share of heap and
+ * processors, assertions, histograms, the rules for URLs, and the buffer that encodes responses.
  *
  * <p>This package has no threads; each class states which threads may call it.
  *
- * <p>It never depends on another package of the project.
+ * <p>It depends on no other package of the module.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.base;

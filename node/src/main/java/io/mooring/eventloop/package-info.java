@@ -6,6 +6,8 @@
  * use locks.
  *
  * <p>It never knows what its tasks do.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.eventloop;

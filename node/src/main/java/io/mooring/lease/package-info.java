@@ -3,6 +3,8 @@
  * of long ones, and proposes to revoke those that have expired. It runs on one event loop, in
  * nanoseconds of that loop's monotonic clock. It never changes a lease itself: which leases exist
  * is replicated state ({@code machine.lease}), and changes only through consensus.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.lease;

@@ -1,9 +1,11 @@
 /**
- * The server: start and stop of a member, its data directory, its threads and its listeners. {@link
+ * A member as a whole: its threads, the assembly of its parts, its start and its stop. {@link
  * io.mooring.member.Assembly} shows the parts of a member in the order of their start.
  *
- * <p>This package is the only one that knows all others. It connects them on the thread that starts
- * and stops the member, which may block. Requests of clients never pass through it.
+ * <p>This package connects all the packages below it, on the thread that starts and stops the
+ * member, which may block. Requests of clients never pass through it.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.member;

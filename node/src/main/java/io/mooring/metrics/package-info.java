@@ -4,8 +4,10 @@
  *
  * <p>Each component counts in a meter of its own. One class for each area here registers the
  * metrics of those meters with {@link io.mooring.metrics.Registrar}, called by {@code
- * server.MemberCore} or {@code server.ClientApi} when the member starts. The meters are read when
+ * member.MemberCore} or {@code member.ClientApi} when the member starts. The meters are read when
  * the page is requested; nothing here runs while a client's call is processed.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.metrics;

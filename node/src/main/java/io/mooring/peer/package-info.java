@@ -11,6 +11,8 @@
  * and snapshots, run on the peer loop. A request is sent from the loop that needs its answer.
  *
  * <p>This package never interprets a Raft message; it only checks sender and recipient.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.peer;

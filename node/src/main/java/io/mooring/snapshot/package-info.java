@@ -7,6 +7,8 @@
  *
  * <p>Nothing here changes the live state before a received snapshot is complete, loaded and
  * durable.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.snapshot;

@@ -12,6 +12,8 @@
  * compare-and-set by its mod revision. A <b>list</b> is a prefix: each append puts a new key under
  * it, and a read returns all keys under it in order of mod revision. No value is written twice, so
  * each value in an answer identifies the operation that wrote it.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.check;

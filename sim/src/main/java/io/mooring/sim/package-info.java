@@ -1,6 +1,8 @@
 /**
  * What the clients of simulations and of tests with real clusters have in common. {@code
- * sim.cluster} builds whole simulated clusters. Internal.
+ * sim.cluster} builds whole simulated clusters.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.sim;

@@ -28,7 +28,7 @@ final class HeapGrowth {
   /** Growth of the old generation that is worth a collection. */
   private static final long GROWTH_BYTES = 64 << 20;
 
-  /** These collections take at most one part in so many of the time. */
+  /** These collections take at most 1/200 of the time. */
   private static final int TIME_PART = 200;
 
   /** A large delete keeps a row for each key alive, until the store has merged them all. */

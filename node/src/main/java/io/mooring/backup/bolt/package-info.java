@@ -4,6 +4,8 @@
  *
  * <p>A database is a file of equal pages with buckets, and each bucket is a B+tree of sorted keys.
  * This package knows nothing of what etcd keeps in its buckets.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.backup.bolt;

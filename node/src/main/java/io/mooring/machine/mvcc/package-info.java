@@ -5,6 +5,8 @@
  * caller passes. Requests and replies are etcd's messages; the payload that an engine stores is one
  * encoded {@code mvccpb.KeyValue}. Nothing here ever uses a clock, the log, or the caller's
  * identity.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.machine.mvcc;

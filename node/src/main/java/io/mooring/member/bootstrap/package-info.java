@@ -1,6 +1,7 @@
 /**
  * How a member gets its identity and its first log: from flags, DNS, another cluster or a backup.
- * Internal.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.member.bootstrap;

@@ -1,6 +1,7 @@
 /**
  * Connects a member's Raft and services with the other members, over the package {@code peer}.
- * Internal.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.member.peers;

@@ -1,8 +1,12 @@
 /**
- * The client listeners, and what they serve over HTTP/1.1: health, version and metrics.
+ * The client listeners: their connections, and the HTTP that is not gRPC.
  *
- * <p>{@link io.mooring.net.http.ClientVerticle} is the entry point of every client request and runs
- * on a client loop. The HTTP/1.1 pages only read; gRPC requests go on to {@code io.mooring.grpc}.
+ * <p>{@link io.mooring.net.http.ConnectionAcceptor} admits a connection. {@code ClientVerticle} is
+ * the entry point of every request on it, and runs on a client loop: gRPC calls go on to {@code
+ * net.grpc}, all other requests to the {@link io.mooring.net.http.HttpRouter}. The pages for
+ * health, version and metrics only read.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.net.http;

@@ -14,6 +14,8 @@
  * figures.
  *
  * <p>Everything here is confined to the event loop of its connection, and knows nothing of gRPC.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.net.http2;

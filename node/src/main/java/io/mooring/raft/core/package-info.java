@@ -7,6 +7,8 @@
  * RaftLog} what this member holds, {@link Message} what members send to each other, {@link Role}
  * and its classes what a member does as follower, candidate or leader, and {@link Raft} when it
  * changes from one to another.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.raft.core;

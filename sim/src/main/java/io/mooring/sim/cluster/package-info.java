@@ -33,6 +33,8 @@
  *   OutageCheck      checks that no lease ends late, and the limits of the expiry guard
  *   RaftInvariants   checks the rules of Raft on each message, step and restart
  * </pre>
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.sim.cluster;

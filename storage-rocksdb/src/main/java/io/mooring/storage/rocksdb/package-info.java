@@ -9,6 +9,8 @@
  *
  * <p>The package owns one background thread per store, besides those of RocksDB. It never touches
  * native memory after close: each native object has an owner here that counts its users.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.storage.rocksdb;
