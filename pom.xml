@@ -519,7 +519,7 @@
       <properties>
         <test.excluded>faults</test.excluded>
         <rounds>5</rounds>
-        <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=1000 -Dfuzz.seconds=10</test.volume>
+        <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=1000 -Dfuzz.factor=25</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
         <!-- Tests need no type annotations: a null fails the test. -->

@@ -54,8 +54,8 @@ class ClientPortFuzzTest {
     member.close();
   }
 
-  private static void run(TestReporter reporter, String decoder, Fuzzer.Round round) {
-    Fuzzer.run(reporter, decoder, round, member::assertUnharmed);
+  private static void run(TestReporter reporter, String decoder, int rounds, Fuzzer.Round round) {
+    Fuzzer.run(reporter, decoder, rounds, round, member::assertUnharmed);
   }
 
   /** Sends bytes to the member, and sometimes leaves it time for an answer. */
@@ -129,6 +129,7 @@ class ClientPortFuzzTest {
     run(
         reporter,
         "HTTP/2 frames",
+        60,
         mutator -> exchange(mutator, mutator.damageParts(mutator.pick(connections))));
   }
 
@@ -138,7 +139,7 @@ class ClientPortFuzzTest {
   void requestsOfEveryRpc(TestReporter reporter) {
     List<GrpcMethod> methods =
         EtcdApi.METHODS.stream().filter(method -> !HARMFUL.contains(method.name())).toList();
-    run(reporter, "requests of every RPC", mutator -> callAll(mutator, methods));
+    run(reporter, "requests of every RPC", 10, mutator -> callAll(mutator, methods));
   }
 
   private static void callAll(Mutator mutator, List<GrpcMethod> methods) throws Exception {
@@ -189,6 +190,7 @@ class ClientPortFuzzTest {
     run(
         reporter,
         "JSON and pages",
+        100,
         mutator -> {
           Random random = mutator.random();
           JsonRequest request = new RandomMessages(random).nextJson(HARMFUL_PATHS);
@@ -241,6 +243,6 @@ class ClientPortFuzzTest {
             webSocketFrame(0x80, halves.get(1)),
             webSocketFrame(0x82, cancel),
             webSocketFrame(0x88, new byte[] {3, -24}));
-    run(reporter, "WebSockets", mutator -> exchange(mutator, mutator.damageParts(connection)));
+    run(reporter, "WebSockets", 100, mutator -> exchange(mutator, mutator.damageParts(connection)));
   }
 }

@@ -81,6 +81,7 @@ class CredentialsFuzzTest {
       Fuzzer.run(
           reporter,
           kind + " tokens",
+          200,
           mutator -> {
             // Others would end the header field.
             String damaged =
@@ -171,6 +172,7 @@ class CredentialsFuzzTest {
       Fuzzer.run(
           reporter,
           "TLS handshakes",
+          15,
           mutator -> FuzzedMember.exchange(member.clientPort(), mutator.damageParts(records), 0),
           member::assertUnharmed);
     }
@@ -186,6 +188,7 @@ class CredentialsFuzzTest {
       Fuzzer.run(
           reporter,
           "certificates of clients",
+          20,
           mutator -> {
             byte[] certificate = certificate(mutator.random(), keys);
             if (mutator.random().nextInt(4) == 0) {

@@ -80,6 +80,7 @@ class FileFuzzTest {
     Fuzzer.run(
         reporter,
         "configurations",
+        15,
         mutator -> {
           Files.write(file, mutator.damageParts(CONFIG_LINES));
           try {
@@ -119,6 +120,7 @@ class FileFuzzTest {
     Fuzzer.run(
         reporter,
         "certificates and their keys",
+        50,
         mutator -> {
           int at = mutator.random().nextInt(files.size());
           Files.write(files.get(at), mutator.damage(valid.get(at), valid));
@@ -163,6 +165,7 @@ class FileFuzzTest {
     Fuzzer.run(
         reporter,
         "keys for tokens",
+        50,
         mutator -> {
           boolean signs = mutator.random().nextBoolean();
           List<byte[]> valid = signs ? privateKeys : publicKeys;

@@ -55,7 +55,8 @@ final class FuzzedMember implements AutoCloseable {
   /** Caches and compiled code grow for a while. */
   private static final long MAX_GROWTH_BYTES = 100 << 20;
 
-  private static final long MEMORY_INTERVAL_NS = TimeUnit.SECONDS.toNanos(20);
+  /** Measuring needs a full collection, so only long runs get that far. */
+  private static final int CHECKS_PER_MEMORY_CHECK = 25;
 
   private final CapturedLog defects = CapturedLog.defects();
   private final int peerPort = Tools.freePort();
@@ -63,7 +64,7 @@ final class FuzzedMember implements AutoCloseable {
   private RawClient client;
   private final Events events = new Events();
   private long usedAtFirst;
-  private long nextMemoryCheckNs = System.nanoTime() + MEMORY_INTERVAL_NS;
+  private int checks;
 
   /** Remembers the revision of the newest event. */
   private static final class Events implements StreamObserver<WatchResponse> {
@@ -204,9 +205,8 @@ final class FuzzedMember implements AutoCloseable {
         .pollInterval(Duration.ofMillis(1))
         .failFast("the watch has ended", () -> !events.end.isEmpty())
         .until(() -> events.revision >= expected);
-    if (System.nanoTime() - nextMemoryCheckNs >= 0) {
+    if (++checks % CHECKS_PER_MEMORY_CHECK == 0) {
       assertMemoryFlat();
-      nextMemoryCheckNs = System.nanoTime() + MEMORY_INTERVAL_NS;
     }
   }
 

@@ -5,8 +5,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.TestReporter;
 
 /**
- * Gives a decoder one damaged input after another. A build does this for a moment, and by hand it
- * can take any time:
+ * Gives a decoder one damaged input after another. A build runs a fixed number of rounds from a
+ * fixed seed, so that a commit passes or fails by itself; {@code -Dfuzz.factor} multiplies that
+ * number. By hand it can run for a time instead, which is that of each decoder:
  *
  * <pre>
  *   mvn -Dfast -pl node -am -Dtest='*FuzzTest' -Dfuzz.seconds=600 -Dseeds=new \
@@ -18,18 +19,11 @@ import org.junit.jupiter.api.TestReporter;
  */
 public final class Fuzzer {
 
-  private static final long DURATION_NS =
-      Integer.getInteger("fuzz.seconds", 0) > 0
-          ? TimeUnit.SECONDS.toNanos(Integer.getInteger("fuzz.seconds"))
-          : TimeUnit.MILLISECONDS.toNanos(400);
+  private static final long FACTOR = Long.getLong("fuzz.factor", 1);
+  private static final long DURATION_NS = TimeUnit.SECONDS.toNanos(Long.getLong("fuzz.seconds", 0));
 
-  /** Rounds between two checks, unless that takes longer than {@link #BATCH_NS}. */
+  /** Rounds between two checks. */
   private static final int BATCH = 100;
-
-  /** Rounds between two checks on the slowest machine. */
-  private static final int MIN_ROUNDS = 20;
-
-  private static final long BATCH_NS = TimeUnit.SECONDS.toNanos(1);
 
   private Fuzzer() {}
 
@@ -46,29 +40,31 @@ public final class Fuzzer {
   }
 
   /** Runs rounds for a decoder whose defects all show at once. */
-  public static void run(TestReporter reporter, String decoder, Round round) {
-    run(reporter, decoder, round, () -> {});
+  public static void run(TestReporter reporter, String decoder, int rounds, Round round) {
+    run(reporter, decoder, rounds, round, () -> {});
   }
 
   /**
-   * Runs rounds until the time is over.
+   * Runs rounds.
    *
    * @param decoder what gets the input, for reports
+   * @param rounds as many as take about 0.3 s
    * @param check runs after each batch of rounds
    */
-  public static void run(TestReporter reporter, String decoder, Round round, Check check) {
+  public static void run(
+      TestReporter reporter, String decoder, int rounds, Round round, Check check) {
     long begin = Seed.of("fuzz.seed");
-    // A repetition must reach the last round of the batch that failed, however slow it is.
-    int minRounds = Long.getLong("fuzz.seed") == null ? MIN_ROUNDS : BATCH;
+    // A repetition must reach the last round of the batch that failed.
+    long minRounds = Math.max(rounds * FACTOR, Long.getLong("fuzz.seed") == null ? 1 : BATCH);
     long endNs = System.nanoTime() + DURATION_NS;
     long seed = begin;
-    while (seed - begin < minRounds || System.nanoTime() < endNs) {
+    while (seed - begin < minRounds || endNs - System.nanoTime() > 0) {
       long first = seed;
-      long checkNs = Math.min(endNs, System.nanoTime() + BATCH_NS);
+      long batch = DURATION_NS > 0 ? BATCH : Math.min(BATCH, minRounds - (seed - begin));
       try {
-        do {
+        while (seed - first < batch) {
           round.run(new Mutator(seed++));
-        } while (seed - first < minRounds || seed - first < BATCH && System.nanoTime() < checkNs);
+        }
         check.run();
       } catch (Exception | AssertionError | StackOverflowError defect) {
         throw new AssertionError(

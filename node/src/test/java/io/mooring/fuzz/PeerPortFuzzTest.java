@@ -126,6 +126,7 @@ class PeerPortFuzzTest {
     Fuzzer.run(
         reporter,
         "streams of strangers",
+        100,
         mutator -> {
           int kind = mutator.random().nextInt(METHODS.size());
           List<byte[]> parts = new ArrayList<>();
@@ -155,6 +156,7 @@ class PeerPortFuzzTest {
     Fuzzer.run(
         reporter,
         "messages of strangers",
+        100,
         mutator -> {
           List<byte[]> parts =
               all.stream().map(frame -> UpgradedSocket.framed(mutator.damage(frame, all))).toList();
@@ -173,6 +175,7 @@ class PeerPortFuzzTest {
     Fuzzer.run(
         reporter,
         "upgrades of the peer port",
+        200,
         mutator -> FuzzedMember.exchange(member.peerPort(), mutator.damageParts(request), 0),
         member::assertUnharmed);
   }
@@ -196,6 +199,7 @@ class PeerPortFuzzTest {
     Fuzzer.run(
         reporter,
         "pages of the peer port",
+        200,
         mutator -> FuzzedMember.exchange(member.peerPort(), mutator.damageParts(request), 0),
         member::assertUnharmed);
   }

@@ -69,7 +69,7 @@ class PermissionFuzzTest {
   @Test
   @Covers("X22")
   void permissionsAllowNoKeyOutsideOfTheirRanges(TestReporter reporter) {
-    Fuzzer.run(reporter, "permission ranges", mutator -> checkRandomRole(mutator.random()));
+    Fuzzer.run(reporter, "permission ranges", 300, mutator -> checkRandomRole(mutator.random()));
   }
 
   private static void checkRandomRole(Random random) {

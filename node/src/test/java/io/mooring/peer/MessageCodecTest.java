@@ -89,6 +89,7 @@ class MessageCodecTest {
     Fuzzer.run(
         reporter,
         "messages between members",
+        10_000,
         mutator -> {
           PeerMessage parsed;
           try {

@@ -7,6 +7,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Seed;
 import io.mooring.base.WireBuffer;
 import io.mooring.net.http.WireFixture;
 import io.mooring.read.ReplyBuffer;
@@ -136,7 +137,7 @@ class BadInputTest {
     Ending broken = call(PUT, Map.of(), frame(0, new byte[] {0x0a, 0x7f, 1}));
     assertThat(broken.status()).isEqualTo("13");
     assertThat(broken.message()).startsWith("grpc: error unmarshalling request: ");
-    long seed = System.nanoTime();
+    long seed = Seed.of("badinput.seed");
     Random random = new Random(seed);
     for (int i = 0; i < 300; i++) {
       byte[] bytes = new byte[random.nextInt(60)];
