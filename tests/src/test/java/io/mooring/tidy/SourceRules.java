@@ -57,7 +57,10 @@ final class SourceRules {
           Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", NOWHERE),
           Ban.of(
               "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep", "a latch, Awaitility, a clock", "^bench/"),
-          Ban.of("System\\.(out|err)\\b", "the log", "^cli/.*/server/Main\\.java$|" + TESTS),
+          Ban.of(
+              "System\\.(out|err)\\b",
+              "the log",
+              "/(server/Main|testkit/internal/(ChildMain|FailureLogs))\\.java$|" + TESTS),
           Ban.of(
               "(?<!currentThread\\(\\))\\.(interrupt|shutdownNow)\\(\\)",
               "nobody's: an interrupt closes a file channel for everyone; end tasks by a flag",
@@ -70,7 +73,7 @@ final class SourceRules {
               "\\b(maxMemory|availableProcessors)\\(",
               "Resources: a member inside another program has only a share",
               "/base/Resources\\.java$|" + NOT_NODE),
-          Ban.of("printStackTrace\\(", "the log", NOWHERE),
+          Ban.of("printStackTrace\\(", "the log", "^testkit/.*/LogCapture\\.java$"),
           Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", NOWHERE),
           Ban.of(
               "\\bsynchronized\\b|ReentrantLock|ReadWriteLock",
