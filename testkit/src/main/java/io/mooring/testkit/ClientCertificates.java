@@ -2,10 +2,17 @@ package io.mooring.testkit;
 
 import io.mooring.testkit.internal.bridge.ClientCredentials;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.Base64;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -40,19 +47,23 @@ public final class ClientCertificates {
     return Path.of(credentials.keyFile());
   }
 
-  /** Returns a new context that trusts the CA alone and presents the client's certificate. */
+  /**
+   * Returns a new context that trusts the CA alone and presents the client's certificate.
+   *
+   * @throws IllegalStateException if the cluster is closed
+   */
   public SSLContext sslContext() {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      store.setCertificateEntry("ca", credentials.ca());
+      store.setCertificateEntry("ca", readCertificate(caFile()));
       TrustManagerFactory trust =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trust.init(store);
 
       char[] password = STORE_PASSWORD.toCharArray();
-      Certificate[] chain = {credentials.certificate()};
-      store.setKeyEntry("client", credentials.key(), password, chain);
+      Certificate[] chain = {readCertificate(certificateFile())};
+      store.setKeyEntry("client", readKey(keyFile()), password, chain);
       KeyManagerFactory keys =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       keys.init(store, password);
@@ -61,7 +72,20 @@ public final class ClientCertificates {
       context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("this JVM cannot make a TLS context: " + e.getMessage(), e);
+      throw new IllegalStateException("cannot make a TLS context: " + e, e);
     }
+  }
+
+  private static Certificate readCertificate(Path file)
+      throws GeneralSecurityException, IOException {
+    try (InputStream pem = Files.newInputStream(file)) {
+      return CertificateFactory.getInstance("X.509").generateCertificate(pem);
+    }
+  }
+
+  private static PrivateKey readKey(Path file) throws GeneralSecurityException, IOException {
+    String base64 = Files.readString(file).replaceAll("-----[A-Z ]+-----", "");
+    return KeyFactory.getInstance("EC")
+        .generatePrivate(new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(base64)));
   }
 }

@@ -48,7 +48,7 @@ public final class ClusterMember {
 
   /** Returns false once the member is killed, stopped or has failed. A paused member is running. */
   public boolean isRunning() {
-    return control.isRunning(index);
+    return handle.isRunning(index);
   }
 
   /**

@@ -1,13 +1,13 @@
 package io.mooring.testkit.internal;
 
-import io.mooring.testkit.internal.ChildProtocol.Call;
-import io.mooring.testkit.internal.ChildProtocol.Failure;
-import io.mooring.testkit.internal.ChildProtocol.Reply;
 import io.mooring.testkit.internal.bridge.ClusterControl;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
 
 /** The child JVM of a cluster. It carries out the calls of {@link ChildServer}. */
 public final class ChildMain {
@@ -22,26 +22,37 @@ public final class ChildMain {
   public static void main(String[] arguments) throws IOException {
     Server server = new IsolatedServer(Path.of(arguments[0]));
     ChildProtocol parent = new ChildProtocol(System.in, System.out, line -> {});
-    try {
-      for (Call call; (call = parent.receive(Call.class)) != null; ) {
-        parent.send(reply(server, call));
-      }
-    } finally {
-      System.exit(0);
+    // The members' threads would keep the JVM alive.
+    Thread.currentThread()
+        .setUncaughtExceptionHandler(
+            (thread, e) -> {
+              System.err.println(e);
+              System.exit(1);
+            });
+    for (Iterator<String> call = parent.receive(); call != null; call = parent.receive()) {
+      parent.send(reply(server, call));
     }
+    System.exit(0);
   }
 
-  private static Reply reply(Server server, Call call) {
+  private static List<String> reply(Server server, Iterator<String> call) {
+    String name = call.next();
     Method method =
         Arrays.stream(ClusterControl.class.getMethods())
-            .filter(candidate -> candidate.getName().equals(call.method()))
+            .filter(candidate -> candidate.getName().equals(name))
             .findFirst()
             .orElseThrow();
     try {
-      return new Reply(server.call(method, call.arguments().toArray()), null);
-    } catch (IllegalArgumentException | IllegalStateException e) {
-      boolean badArgument = e instanceof IllegalArgumentException;
-      return new Reply(null, new Failure(badArgument, String.valueOf(e.getMessage())));
+      Object result = server.call(method, Words.read(method.getGenericParameterTypes(), call));
+      List<String> reply = new ArrayList<>(List.of(ChildProtocol.RETURNED));
+      if (result != null) {
+        Words.write(result, reply);
+      }
+      return reply;
+    } catch (IllegalArgumentException e) {
+      return List.of(ChildProtocol.REFUSED, String.valueOf(e.getMessage()));
+    } catch (IllegalStateException e) {
+      return List.of(ChildProtocol.FAILED, String.valueOf(e.getMessage()));
     }
   }
 }

@@ -1,38 +1,39 @@
 package io.mooring.testkit.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.BufferedReader;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.ObjectInputStream;
-import java.io.ObjectOutputStream;
 import java.io.OutputStream;
-import java.io.Serializable;
-import java.nio.charset.StandardCharsets;
-import java.util.Base64;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The messages between a test and its child JVM, over the child's standard input and output. A JVM
- * may print there, too, so a message is a line with a mark: a serialized object in Base64. Nobody
- * else can write to these pipes.
+ * may print there, too, so a message is a line with a mark, followed by URL-encoded {@link Words}.
+ *
+ * <p>A call is the name of a method of {@code ClusterControl} and its arguments. Its reply is
+ * {@link #RETURNED} and the result, or {@link #REFUSED} or {@link #FAILED} and a message.
  */
 final class ChildProtocol {
 
-  private static final String MARK = "mooring-testkit:";
+  static final String RETURNED = "returned";
 
-  /** A call of a method of {@code ClusterControl}. */
-  record Call(String method, List<Object> arguments) implements Serializable {}
+  /** Stands for an {@link IllegalArgumentException}. */
+  static final String REFUSED = "refused";
 
-  /** The result of a call: its value, or the exception to throw. */
-  record Reply(@Nullable Object value, @Nullable Failure failure) implements Serializable {}
+  /** Stands for an {@link IllegalStateException}. */
+  static final String FAILED = "failed";
 
-  /** An exception as text, since the test cannot load the classes of its causes. */
-  record Failure(boolean badArgument, String message) implements Serializable {}
+  private static final String MARK = "mooring-testkit: ";
 
   private final BufferedReader in;
   private final OutputStream out;
@@ -44,31 +45,27 @@ final class ChildProtocol {
    * @param otherLines takes the lines that are no messages
    */
   ChildProtocol(InputStream in, OutputStream out, Consumer<String> otherLines) {
-    this.in = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
+    this.in = new BufferedReader(new InputStreamReader(in, UTF_8));
     this.out = out;
     this.otherLines = otherLines;
   }
 
-  void send(Serializable message) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (ObjectOutputStream objects = new ObjectOutputStream(bytes)) {
-      objects.writeObject(message);
-    }
-    String line = "\n" + MARK + Base64.getEncoder().encodeToString(bytes.toByteArray()) + "\n";
-    out.write(line.getBytes(StandardCharsets.US_ASCII));
+  void send(List<String> words) throws IOException {
+    String line =
+        words.stream()
+            .map(word -> URLEncoder.encode(word, UTF_8))
+            .collect(Collectors.joining(" ", "\n" + MARK, "\n"));
+    out.write(line.getBytes(UTF_8));
     out.flush();
   }
 
   /** Waits for the next message; returns null when the other end is gone. */
-  <T> @Nullable T receive(Class<T> type) throws IOException {
+  @Nullable Iterator<String> receive() throws IOException {
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       if (line.startsWith(MARK)) {
-        byte[] bytes = Base64.getDecoder().decode(line.substring(MARK.length()));
-        try (ObjectInputStream objects = new ObjectInputStream(new ByteArrayInputStream(bytes))) {
-          return type.cast(objects.readObject());
-        } catch (ClassNotFoundException e) {
-          throw new IOException(e);
-        }
+        return Arrays.stream(line.substring(MARK.length()).split(" ", -1))
+            .map(word -> URLDecoder.decode(word, UTF_8))
+            .iterator();
       } else if (!line.isEmpty()) {
         otherLines.accept(line);
       }

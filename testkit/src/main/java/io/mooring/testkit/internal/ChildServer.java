@@ -1,10 +1,8 @@
 package io.mooring.testkit.internal;
 
-import io.mooring.testkit.internal.ChildProtocol.Call;
-import io.mooring.testkit.internal.ChildProtocol.Failure;
-import io.mooring.testkit.internal.ChildProtocol.Reply;
 import java.io.IOException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.net.URISyntaxException;
 import java.nio.charset.Charset;
 import java.nio.file.FileSystemNotFoundException;
@@ -12,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -58,14 +57,17 @@ final class ChildServer implements Server {
 
   @Override
   public @Nullable Object call(Method method, Object[] arguments) {
-    Reply reply = exchange(new Call(method.getName(), List.of(arguments)));
-    Failure failure = reply.failure();
-    if (failure == null) {
-      return reply.value();
+    List<String> call = new ArrayList<>(List.of(method.getName()));
+    for (Object argument : arguments) {
+      Words.write(argument, call);
     }
-    throw failure.badArgument()
-        ? new IllegalArgumentException(failure.message())
-        : new IllegalStateException(failure.message());
+    Iterator<String> reply = exchange(call);
+    Type result = method.getGenericReturnType();
+    return switch (reply.next()) {
+      case ChildProtocol.RETURNED -> result.equals(void.class) ? null : Words.read(result, reply);
+      case ChildProtocol.REFUSED -> throw new IllegalArgumentException(reply.next());
+      default -> throw new IllegalStateException(reply.next());
+    };
   }
 
   /** The child has nothing to save, and its files are deleted next. */
@@ -74,14 +76,14 @@ final class ChildServer implements Server {
     process.destroyForcibly().onExit().join();
   }
 
-  private Reply exchange(Call call) {
+  private Iterator<String> exchange(List<String> call) {
     try {
       try {
         child.send(call);
       } catch (IOException e) {
         // The child has exited; what it printed last says why.
       }
-      Reply reply = child.receive(Reply.class);
+      Iterator<String> reply = child.receive();
       if (reply != null) {
         return reply;
       }

@@ -92,6 +92,11 @@ public final class ClusterHandle {
     return members;
   }
 
+  /** Returns whether a member is running; none is in a closed cluster. */
+  public synchronized boolean isRunning(int member) {
+    return finalLogs == null && control.isRunning(member);
+  }
+
   /** Returns the lines that pass a filter, as text. */
   public synchronized String logs(Predicate<LogLine> filter) {
     List<LogLine> lines = finalLogs != null ? finalLogs : control.logs();

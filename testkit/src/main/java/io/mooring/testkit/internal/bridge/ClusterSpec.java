@@ -1,6 +1,5 @@
 package io.mooring.testkit.internal.bridge;
 
-import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
 
@@ -12,8 +11,11 @@ import java.util.Map;
  * @param memoryBytes the budget of each member
  */
 public record ClusterSpec(
-    String directory, List<Map<String, String>> flags, long memoryBytes, Tls tls, List<User> users)
-    implements Serializable {
+    String directory,
+    List<Map<String, String>> flags,
+    long memoryBytes,
+    Tls tls,
+    List<User> users) {
 
   /** How the client URLs are secured. */
   public enum Tls {
@@ -27,5 +29,5 @@ public record ClusterSpec(
    *
    * @param prefixes of the keys that it may read and write; none for all keys
    */
-  public record User(String name, String password, List<String> prefixes) implements Serializable {}
+  public record User(String name, String password, List<String> prefixes) {}
 }

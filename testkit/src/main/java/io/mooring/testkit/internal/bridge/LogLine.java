@@ -1,6 +1,5 @@
 package io.mooring.testkit.internal.bridge;
 
-import java.io.Serializable;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -13,8 +12,7 @@ import java.util.Locale;
  * @param source the name of a member, or {@link #KIT}
  * @param message includes the stack trace, if there is one
  */
-public record LogLine(Instant time, String source, String level, String message)
-    implements Serializable {
+public record LogLine(Instant time, String source, String level, String message) {
 
   /** The source of the lines that record what the test did to the cluster. */
   public static final String KIT = "kit";

@@ -64,12 +64,7 @@ final class ClusterCa {
       throw new IllegalStateException("cannot write the certificate of a client: " + e, e);
     }
     return new ClientCredentials(
-        ca.key().certificate(),
-        client.certificate(),
-        client.key(),
-        caFile().toString(),
-        certificateFile(file).toString(),
-        keyFile(file).toString());
+        caFile().toString(), certificateFile(file).toString(), keyFile(file).toString());
   }
 
   private Path caFile() {

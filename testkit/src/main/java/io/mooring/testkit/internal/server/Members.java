@@ -20,7 +20,12 @@ import java.util.stream.Collectors;
 final class Members {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
-  private static final long POLL_NS = 500_000;
+
+  /** A wait polls after this part of the time that it has lasted, and so ends that much late. */
+  private static final long POLL_PART = 32;
+
+  private static final long MIN_POLL_NS = 200_000;
+  private static final long MAX_POLL_NS = 10_000_000;
 
   private final List<MemberSlot> all = new ArrayList<>();
 
@@ -145,11 +150,12 @@ final class Members {
   void await(String what, BooleanSupplier condition) {
     long beginNs = System.nanoTime();
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - beginNs > PATIENCE.toNanos()) {
+      long waitedNs = System.nanoTime() - beginNs;
+      if (waitedNs > PATIENCE.toNanos()) {
         throw new IllegalStateException(
             "waited " + PATIENCE.toSeconds() + " s for " + what + ": " + states());
       }
-      LockSupport.parkNanos(POLL_NS);
+      LockSupport.parkNanos(Math.min(MAX_POLL_NS, MIN_POLL_NS + waitedNs / POLL_PART));
     }
   }
 
