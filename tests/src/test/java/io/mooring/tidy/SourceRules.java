@@ -31,12 +31,15 @@ final class SourceRules {
   /** The modules that no simulation runs. */
   private static final String TOOLS = "^(cli|testkit|client)/|";
 
+  /** Jitter and balancing must differ between processes. */
+  private static final String CLIENT_MAIN = "^client/(\\w+/)?src/main/";
+
   /** Also in strings and comments: the name of a class or a handler is enough to depend on it. */
   private static final Ban VERTX_INTERNALS =
       Ban.of(
           "io\\.vertx\\.([a-z]+\\.)*(impl|internal|spi\\.transport)\\.|\"handler\"",
           "a class of the package net.vertx",
-          "/io/mooring/(net/vertx|tidy)/|^client/vertx/.*/ClusterManagerProvider\\.java$");
+          "/io/mooring/(net/vertx|tidy)/|^client/.*/(VertxInternals|ClusterManagerProvider)\\.java$");
 
   private static final Pattern COMMENT_OR_LITERAL =
       Pattern.compile(
@@ -54,7 +57,7 @@ final class SourceRules {
               "nanoTime\\(",
               "Loop.nowNs, or a time that is passed in",
               "^(?!node/.*/(raft/core|machine|apply|log|watch|lease|background|service)/)"),
-          Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", NOWHERE),
+          Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", CLIENT_MAIN),
           Ban.of(
               "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep", "a latch, Awaitility, a clock", "^bench/"),
           Ban.of(
@@ -74,7 +77,7 @@ final class SourceRules {
               "Resources: a member inside another program has only a share",
               "/base/Resources\\.java$|" + NOT_NODE),
           Ban.of("printStackTrace\\(", "the log", "^testkit/.*/LogCapture\\.java$"),
-          Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", NOWHERE),
+          Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", "^client/vertx/"),
           Ban.of(
               "\\bsynchronized\\b|ReentrantLock|ReadWriteLock",
               "confinement to one loop",
