@@ -21,8 +21,8 @@ public final class NativeLoadFailure {
     String message =
         ("storage engine %s cannot load its native library on %s/%s (%s). It needs Linux with glibc"
                 + " on x86-64 or AArch64, and a writable directory that is not mounted noexec: name"
-                + " one with the JVM option -Djava.io.tmpdir=DIR (in MOORING_JAVA_OPTS for the launcher)."
-                + " The engine memory needs neither")
+                + " one with the JVM option -Djava.io.tmpdir=DIR (in MOORING_JAVA_OPTS for"
+                + " the launcher). The engine memory needs neither")
             .formatted(
                 engine,
                 System.getProperty("os.name"),

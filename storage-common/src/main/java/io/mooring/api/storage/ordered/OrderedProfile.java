@@ -40,7 +40,7 @@ public record OrderedProfile(
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(
           "cache-bytes",
-          "cache of recently used keys on the heap, at most half of it (default: by heap and store)",
+          "recently used keys on the heap, at most half of it (default: by heap and store)",
           1L << 20,
           Runtime.getRuntime().maxMemory() / 2 >> 20 << 20);
 

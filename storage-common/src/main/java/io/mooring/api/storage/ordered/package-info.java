@@ -6,6 +6,9 @@
  * <p>{@code OrderedEngine} is the place to start. The apply thread changes the heap state, one
  * writer thread per engine changes the store, and any number of threads read both.
  *
+ * <p>Engines of other projects may rely on the public classes of this package, in all later
+ * releases.
+ *
  * <p>The package never depends on a concrete store, protobuf or Vert.x.
  */
 @NullMarked
