@@ -52,6 +52,8 @@
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <rocksdb.version>9.8.4</rocksdb.version>
     <picocli.version>4.7.7</picocli.version>
+    <!-- The release that LMDB's binding brings. -->
+    <asm.version>9.7.1</asm.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -225,6 +227,11 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.ow2.asm</groupId>
+        <artifactId>asm</artifactId>
+        <version>${asm.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

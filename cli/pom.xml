@@ -14,6 +14,10 @@
   <name>Mooring program</name>
   <description>The server as a process and the commands beside it, as mooring.jar</description>
 
+  <properties>
+    <unpublished>true</unpublished>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
@@ -46,6 +50,11 @@
       <!-- Arguments, help and completion of the commands. The start of a member does not load it. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Reads the classes of plug-ins, to refuse one that is built for another SPI. -->
+      <groupId>org.ow2.asm</groupId>
+      <artifactId>asm</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>

@@ -203,6 +203,11 @@ final class BenchOptions {
     return chosen.isEmpty() ? List.of() : List.of(chosen.toLowerCase(Locale.ROOT).split(",", -1));
   }
 
+  /** Returns the settings for the engines, of which the option has one a line. */
+  List<String> engineOptions() {
+    return value("engine-option", "").lines().toList();
+  }
+
   /** Returns the etcd program to compare with, or null. */
   @Nullable String against() {
     String text = value("against", "");

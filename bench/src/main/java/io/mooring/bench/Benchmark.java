@@ -252,6 +252,7 @@ public final class Benchmark {
     for (String engine : options.engines()) {
       List<String> command = new ArrayList<>(program.command());
       command.addAll(List.of("--storage-engine", engine));
+      options.engineOptions().forEach(option -> command.add("--engine-option=" + option));
       start(start(engine, command, step), connector, subjects, step);
     }
     @Nullable String etcd = options.against();

@@ -6,15 +6,21 @@ import io.mooring.bench.Benchmark;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
+import io.mooring.cli.plugin.Plugins;
 import io.mooring.cli.process.Program;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.member.datadir.Engines;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
@@ -69,13 +75,22 @@ final class BenchCommand implements Command {
   @Parameters(paramLabel = "LOAD", description = "see above [the calls of a service registry]")
   private List<String> loads = new ArrayList<>();
 
+  @Option(
+      names = "--engine-option",
+      paramLabel = "ENGINE.NAME=VALUE",
+      description = "a setting of one engine; may be repeated")
+  private List<String> engineOptions = new ArrayList<>();
+
   @Override
   public int run(Invocation invocation) {
     ParseResult parsed = spec.commandLine().getParseResult();
     Map<String, String> options = new HashMap<>();
     for (OptionSpec option : parsed.matchedOptions()) {
-      options.put(option.longestName().substring("--".length()), option.getValue());
+      String name = option.longestName().substring("--".length());
+      options.put(
+          name, option.isMultiValue() ? String.join("\n", engineOptions) : option.getValue());
     }
+    checkEngineOptions(options);
     String line = "./mooring " + String.join(" ", parsed.originalArgs());
     Benchmark.Program program =
         new Benchmark.Program(
@@ -87,6 +102,23 @@ final class BenchCommand implements Command {
       throw UsageException.invalid("bench: " + e.getMessage());
     } catch (IOException e) {
       throw new StartException("bench: " + e.getMessage());
+    }
+  }
+
+  /** Finds a bad option now, and not when the servers of other engines have started. */
+  private static void checkEngineOptions(Map<String, String> options) {
+    String given = options.get("engine-option");
+    if (given == null) {
+      return;
+    }
+    Engines engines = Plugins.engines();
+    Settings settings = Settings.resolve(Map.of("engine-option", given), Map.of());
+    NodeConfig config = NodeConfig.read(settings, engines.names());
+    String chosen = options.getOrDefault("engines", String.join(",", engines.names()));
+    for (String name : chosen.toLowerCase(Locale.ROOT).split(",", -1)) {
+      if (engines.names().contains(name)) {
+        engines.configure(name, config);
+      }
     }
   }
 

@@ -1,8 +1,9 @@
 package io.mooring.cli;
 
+import io.mooring.api.storage.EngineOption;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.process.Program;
+import io.mooring.cli.plugin.Plugins;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.Flag;
 import io.mooring.config.Flag.Group;
@@ -12,11 +13,11 @@ import io.mooring.config.NodeConfig;
 import io.mooring.config.Setting;
 import io.mooring.config.Setting.Source;
 import io.mooring.config.Settings;
+import io.mooring.member.datadir.Engines;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import picocli.CommandLine;
 
 /**
@@ -57,7 +58,7 @@ final class ConfigCommand {
 
     @Override
     public int run(Invocation invocation) {
-      show(flags, invocation.environment(), Program.engineNames(), invocation.out());
+      show(flags, invocation.environment(), Plugins.engines(), invocation.out());
       return 0;
     }
   }
@@ -87,10 +88,14 @@ final class ConfigCommand {
   }
 
   private static void show(
-      List<String> flags, Map<String, String> environment, Set<String> engines, PrintStream out) {
+      List<String> flags, Map<String, String> environment, Engines engines, PrintStream out) {
     CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
     Settings settings = Settings.resolve(parsed.flags(), environment);
-    NodeConfig config = NodeConfig.read(settings, engines);
+    NodeConfig config = NodeConfig.read(settings, engines.names());
+    // This reads the data directory, which a user who only wants to look may not be allowed to.
+    if (!config.disk().engineOptions().entries().isEmpty()) {
+      engines.configure(config);
+    }
     String format = "%-34s %-" + VALUE_WIDTH + "s %-34s %s%n";
     out.printf(format, "SETTING", "VALUE", "SET BY", "DEFAULT");
     for (Flag flag : FlagCatalogue.instance().all()) {
@@ -106,6 +111,12 @@ final class ConfigCommand {
             shown(value),
             setting.origin() + origin,
             shown(flag.defaultValue()));
+      }
+    }
+    out.printf("%n%-34s %s%n", "ENGINE OPTION", "MEANING");
+    for (String engine : engines.names()) {
+      for (EngineOption<?> option : engines.provider(engine).supportedOptions()) {
+        out.printf("%-34s %s%n", engine + "." + option.name(), option.description());
       }
     }
     List<String> notes = new ArrayList<>(parsed.notes());

@@ -6,6 +6,7 @@ import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
+import io.mooring.cli.plugin.Plugins;
 import io.mooring.cli.process.JdkSettings;
 import io.mooring.cli.process.LogSettingsWatcher;
 import io.mooring.cli.process.Logging;
@@ -98,6 +99,7 @@ public final class Main {
     Set<String> engines = Program.engineNames();
     Settings settings = Settings.resolve(parsed.flags(), System.getenv());
     NodeConfig config = NodeConfig.read(settings, engines);
+    Plugins.engines().configure(config); // checks the engine's options
     List<String> notes = new ArrayList<>(parsed.notes());
     notes.addAll(settings.notes());
     try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(config.dataDir())) {

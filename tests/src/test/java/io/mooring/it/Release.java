@@ -31,11 +31,17 @@ public enum Release {
    * @param temporary for its temporary files, which a release that is killed may leave
    */
   public List<String> command(Path temporary) {
-    Path jar = Path.of(System.getProperty("releases", ""), commit + ".jar").toAbsolutePath();
-    assumeTrue(Files.exists(jar), "SKIPPED no jar of " + commit + ": see .ci/releases");
+    Path jar = jar();
     // The class archive belongs to this build's jar.
     List<String> command = new ArrayList<>(ServerProcess.jvm());
     command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-jar", jar.toString()));
     return command;
+  }
+
+  /** Returns the program of this release. Skips the test if it is missing. */
+  public Path jar() {
+    Path jar = Path.of(System.getProperty("releases", ""), commit + ".jar").toAbsolutePath();
+    assumeTrue(Files.exists(jar), "SKIPPED no jar of " + commit + ": see .ci/releases");
+    return jar;
   }
 }

@@ -1,7 +1,7 @@
 package io.mooring.cli.process;
 
 import io.mooring.base.Version;
-import io.mooring.member.datadir.Engines;
+import io.mooring.cli.plugin.Plugins;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,9 +17,9 @@ public final class Program {
 
   private Program() {}
 
-  /** Finds the storage engines, and returns their names. */
+  /** Finds the storage engines, those of plug-ins too, and returns their names. */
   public static Set<String> engineNames() {
-    return Engines.find().names();
+    return Plugins.engines().names();
   }
 
   /** Returns the command that starts this program again, with the same JVM and options. */

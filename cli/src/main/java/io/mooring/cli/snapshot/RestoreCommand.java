@@ -14,7 +14,9 @@ import io.mooring.member.bootstrap.BackupRestore.Restored;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -56,6 +58,12 @@ final class RestoreCommand implements Command {
       paramLabel = "ENGINE",
       description = "the engine of the new member")
   private @Nullable String engine;
+
+  @Option(
+      names = "--engine-option",
+      paramLabel = "NAME=VALUE",
+      description = "a setting of the engine while it loads; may be repeated")
+  private List<String> engineOptions = new ArrayList<>();
 
   @Option(names = "--name", paramLabel = "NAME", description = "name of this member [default]")
   private @Nullable String name;
@@ -156,6 +164,7 @@ final class RestoreCommand implements Command {
     set.accept("data-dir", dataDir);
     set.accept("wal-dir", walDir);
     set.accept("storage-engine", engine);
+    set.accept("engine-option", String.join("\n", engineOptions));
     set.accept("name", name);
     set.accept("initial-cluster", cluster);
     set.accept("initial-cluster-token", token);

@@ -1,0 +1,165 @@
+package io.mooring.cli.plugin;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+
+/**
+ * Checks that the classes of an engine fit this Java and this release of the storage SPI.
+ *
+ * <p>The JVM links a reference when it first runs, so an engine that was built for another SPI
+ * could serve for days and then fail in a compaction. This class resolves all its references to the
+ * SPI at once, and looks for methods of the SPI that it does not implement. The SPI needs no
+ * version number for that, and an engine built for a later release loads if it uses nothing new.
+ */
+final class LinkCheck {
+
+  /** A class does not fit. The message is a sentence about its jar, without the subject. */
+  static final class Mismatch extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Mismatch(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  private static final String SPI_PREFIX = "io/mooring/api/storage/";
+  private static final Pattern SPI = Pattern.compile(SPI_PREFIX + "(?!tck/).*");
+
+  private static final int MAGIC = 0xCAFEBABE;
+  private static final int MAJOR_VERSION_OFFSET = 6;
+  private static final int MAJOR_VERSION_ABOVE_RELEASE = 44;
+
+  // Tags in the constant pool of a class file (JVMS 4.4).
+  private static final int CLASS = 7;
+  private static final int FIELD = 9;
+  private static final int METHOD = 10;
+  private static final int INTERFACE_METHOD = 11;
+
+  private final ClassLoader plugins;
+
+  LinkCheck(ClassLoader plugins) {
+    this.plugins = plugins;
+  }
+
+  /**
+   * Checks a class file, which it may overwrite.
+   *
+   * @throws Mismatch names the first difference
+   */
+  void check(byte[] file) {
+    ByteBuffer header = ByteBuffer.wrap(file);
+    if (file.length < Long.BYTES || header.getInt(0) != MAGIC) {
+      throw new Mismatch("is damaged: one of its classes is no class file");
+    }
+    // A library inside the jar may have classes for a newer Java that it never loads on this one.
+    if (!new String(file, StandardCharsets.ISO_8859_1).contains(SPI_PREFIX)) {
+      return;
+    }
+    int release = header.getChar(MAJOR_VERSION_OFFSET) - MAJOR_VERSION_ABOVE_RELEASE;
+    if (release > Runtime.version().feature()) {
+      throw new Mismatch(
+          "is built for Java %d, and this is Java %d"
+              .formatted(release, Runtime.version().feature()));
+    }
+    // ASM refuses releases that it does not know, though the parts read here are the same in all.
+    header.putChar(MAJOR_VERSION_OFFSET, (char) Opcodes.V17);
+    ClassReader reader = new ClassReader(file);
+    // A copy of the SPI inside the jar is hidden by that of the program.
+    if (!reader.getClassName().startsWith(SPI_PREFIX)) {
+      checkReferences(reader);
+      checkImplementation(reader);
+    }
+  }
+
+  private static void checkReferences(ClassReader reader) {
+    char[] buffer = new char[reader.getMaxStringLength()];
+    for (int item = 1; item < reader.getItemCount(); item++) {
+      int at = reader.getItem(item); // 0 for the second half of a long or a double
+      switch (at == 0 ? 0 : reader.readByte(at - 1)) {
+        case CLASS -> {
+          String name = reader.readUTF8(at, buffer);
+          if (SPI.matcher(name).matches()) {
+            spiClass(name);
+          }
+        }
+        case FIELD, METHOD, INTERFACE_METHOD -> {
+          int nameAndType = reader.getItem(reader.readUnsignedShort(at + 2));
+          checkMember(
+              reader.readClass(at, buffer),
+              reader.readUTF8(nameAndType, buffer),
+              reader.readUTF8(nameAndType + 2, buffer));
+        }
+        default -> {}
+      }
+    }
+  }
+
+  private static void checkMember(String owner, String name, String descriptor) {
+    if (SPI.matcher(owner).matches() && !has(spiClass(owner), name + descriptor)) {
+      String member = name.equals("<init>") ? "a constructor of " : name + " of ";
+      throw otherSpi("it uses " + member + dotted(owner) + " in a form that this release lacks");
+    }
+  }
+
+  private static Class<?> spiClass(String name) {
+    try {
+      return Class.forName(dotted(name), false, LinkCheck.class.getClassLoader());
+    } catch (ClassNotFoundException e) {
+      throw otherSpi("it uses " + dotted(name) + ", which this release lacks");
+    }
+  }
+
+  /** Whether a type declares or inherits a member with this name and descriptor. */
+  private static boolean has(Class<?> type, String member) {
+    return Stream.of(
+                Stream.of(type.getDeclaredFields())
+                    .map(field -> field.getName() + Type.getDescriptor(field.getType())),
+                Stream.of(type.getDeclaredMethods())
+                    .map(method -> method.getName() + Type.getMethodDescriptor(method)),
+                Stream.of(type.getDeclaredConstructors())
+                    .map(constructor -> "<init>" + Type.getConstructorDescriptor(constructor)))
+            .flatMap(members -> members)
+            .anyMatch(member::equals)
+        || (!member.startsWith("<init>") && supertypes(type).anyMatch(up -> has(up, member)));
+  }
+
+  private static Stream<Class<?>> supertypes(Class<?> type) {
+    Class<?> superclass = type.isInterface() ? Object.class : type.getSuperclass();
+    return Stream.concat(Stream.ofNullable(superclass), Stream.of(type.getInterfaces()));
+  }
+
+  private void checkImplementation(ClassReader reader) {
+    if ((reader.getAccess() & Opcodes.ACC_ABSTRACT) != 0
+        || Stream.of(reader.getInterfaces()).noneMatch(SPI.asMatchPredicate())) {
+      return;
+    }
+    Class<?> type;
+    try {
+      type = Class.forName(dotted(reader.getClassName()), false, plugins);
+    } catch (ClassNotFoundException e) {
+      return; // not where a class loader looks, such as below META-INF
+    }
+    for (Method method : type.getMethods()) {
+      if (Modifier.isAbstract(method.getModifiers())) {
+        throw otherSpi(
+            "%s does not implement %s of %s"
+                .formatted(type.getName(), method.getName(), method.getDeclaringClass().getName()));
+      }
+    }
+  }
+
+  private static Mismatch otherSpi(String difference) {
+    return new Mismatch("is built for another release of the storage SPI: " + difference);
+  }
+
+  private static String dotted(String internalName) {
+    return internalName.replace('/', '.');
+  }
+}

@@ -1,0 +1,102 @@
+package io.mooring.cli.plugin;
+
+import io.mooring.base.StartException;
+import io.mooring.member.datadir.Engines;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds the plug-ins: the entries of {@code MOORING_CLASSPATH}, then the jars of the plug-in
+ * directory. The working directory is never searched unless an entry names it.
+ */
+final class PluginPath {
+
+  static final String CLASSPATH = "MOORING_CLASSPATH";
+  static final String DIRECTORY = "MOORING_PLUGIN_DIR";
+
+  private final Set<Path> found = new LinkedHashSet<>();
+
+  private PluginPath() {}
+
+  /**
+   * Returns the real paths of jars and directories of classes, each once.
+   *
+   * @param defaultDirectory the plug-in directory unless a variable names one; it need not exist
+   * @throws StartException names what is missing or cannot be read
+   */
+  static List<Path> of(Map<String, String> environment, Path defaultDirectory) {
+    PluginPath path = new PluginPath();
+    for (String entry : environment.getOrDefault(CLASSPATH, "").split(File.pathSeparator, -1)) {
+      if (entry.equals("*") || entry.endsWith(File.separator + "*")) {
+        path.add(CLASSPATH, entry.substring(0, entry.length() - 1), true);
+      } else if (!entry.isEmpty()) {
+        path.add(CLASSPATH, entry, false);
+      }
+    }
+    String directory = environment.getOrDefault(DIRECTORY, "");
+    if (!directory.isEmpty()) {
+      path.add(DIRECTORY, directory, true);
+    } else if (Files.exists(defaultDirectory)) {
+      path.add("plug-in directory", defaultDirectory.toString(), true);
+    }
+    return new ArrayList<>(path.found);
+  }
+
+  /** Returns {@code plugins} in the home of this program. */
+  static Path defaultDirectory() {
+    return directoryBeside(Path.of(Engines.origin(PluginPath.class)));
+  }
+
+  /** The jar is in the home itself, in {@code lib} of a package, or in {@code cli/target}. */
+  static Path directoryBeside(Path jar) {
+    Path home = jar.toAbsolutePath().resolve("..").normalize();
+    String up = home.endsWith("lib") ? ".." : home.endsWith("cli/target") ? "../.." : "";
+    return home.resolve(up).normalize().resolve("plugins");
+  }
+
+  private void add(String source, String entry, boolean directoryOfJars) {
+    String at = entry;
+    try {
+      for (Path file : directoryOfJars ? jarsIn(Path.of(entry)) : List.of(Path.of(entry))) {
+        at = file.toString();
+        found.add(file.toRealPath());
+      }
+    } catch (IOException | InvalidPathException e) {
+      throw new StartException(PluginJar.oneLine(source + ": " + at + ": " + reason(e)), e);
+    }
+  }
+
+  private static List<Path> jarsIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.filter(PluginPath::isJar).sorted().toList();
+    }
+  }
+
+  /** Hidden files are those of editors, of macOS, and of copies that are not complete. */
+  private static boolean isJar(Path file) {
+    String name = file.getFileName().toString().toLowerCase(Locale.ROOT);
+    return name.endsWith(".jar") && !name.startsWith(".");
+  }
+
+  private static String reason(Exception e) {
+    if (e instanceof NoSuchFileException) {
+      return "no such file or directory";
+    } else if (e instanceof NotDirectoryException) {
+      return "not a directory";
+    }
+    return e instanceof AccessDeniedException ? "permission denied" : e.toString();
+  }
+}
