@@ -19,7 +19,9 @@
   </licenses>
 
   <modules>
+    <module>bom</module>
     <module>api</module>
+    <module>storage-tck</module>
     <module>storage-common</module>
     <module>storage-memory</module>
     <module>storage-lmdb</module>
@@ -81,6 +83,14 @@
     <assembly-plugin.version>3.8.0</assembly-plugin.version>
     <jdeb.version>1.15</jdeb.version>
     <exec-plugin.version>3.6.4</exec-plugin.version>
+    <!-- Publishing: jars of sources and Javadoc; the comparison with the released API. -->
+    <source-plugin.version>3.3.1</source-plugin.version>
+    <javadoc-plugin.version>3.11.3</javadoc-plugin.version>
+    <japicmp.version>0.26.1</japicmp.version>
+
+    <!-- True in the modules that only make or test the program. All others are in bom/pom.xml. -->
+    <unpublished>false</unpublished>
+    <maven.deploy.skip>${unpublished}</maven.deploy.skip>
 
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
     <!-- Tests wait more than they compute, and none lives long enough for the optimizing compiler. -->
@@ -519,6 +529,119 @@
       <modules>
         <module>conf/packages</module>
       </modules>
+    </profile>
+    <profile>
+      <!-- Jars of sources, and of the Javadoc of the supported packages. -->
+      <id>publish</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>${source-plugin.version}</version>
+            <configuration>
+              <skipSource>${unpublished}</skipSource>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>${javadoc-plugin.version}</version>
+            <configuration>
+              <skip>${unpublished}</skip>
+              <!-- "missing" would want a tag for each parameter; PublishedApiTest wants the comments. -->
+              <doclint>all,-missing</doclint>
+              <failOnWarnings>true</failOnWarnings>
+              <quiet>true</quiet>
+              <notimestamp>true</notimestamp>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <sourceFileIncludes>
+                <include>io/mooring/*.java</include>
+                <include>io/mooring/api/storage/*.java</include>
+                <include>io/mooring/api/storage/ordered/*.java</include>
+                <include>io/mooring/api/storage/tck/*.java</include>
+                <include>io/mooring/client/*.java</include>
+                <include>io/mooring/client/grpc/*.java</include>
+                <include>io/mooring/client/spring/*.java</include>
+                <include>io/mooring/client/vertx/*.java</include>
+                <include>io/mooring/testkit/*.java</include>
+                <!-- Of an engine, only its provider is public. -->
+                <include>io/mooring/storage/*/*Provider.java</include>
+              </sourceFileIncludes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!--
+        Fails if a program that was written for the released API, which .ci/releases has built, may
+        no longer link or compile. A module that was not released yet is skipped.
+      -->
+      <id>released-api</id>
+      <activation>
+        <property>
+          <name>releases</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>${japicmp.version}</version>
+            <configuration>
+              <skip>${unpublished}</skip>
+              <oldVersion>
+                <file>
+                  <path>${releases}/api/${project.artifactId}.jar</path>
+                </file>
+              </oldVersion>
+              <parameter>
+                <!-- The supported packages, without their subpackages. -->
+                <includes>
+                  <include>io.mooring</include>
+                  <include>io.mooring.api.storage</include>
+                  <include>io.mooring.api.storage.ordered</include>
+                  <include>io.mooring.api.storage.tck</include>
+                  <include>io.mooring.client</include>
+                  <include>io.mooring.client.grpc</include>
+                  <include>io.mooring.client.spring</include>
+                  <include>io.mooring.client.vertx</include>
+                  <include>io.mooring.testkit</include>
+                </includes>
+                <includeExclusively>true</includeExclusively>
+                <ignoreMissingOldVersion>true</ignoreMissingOldVersion>
+                <onlyModified>true</onlyModified>
+                <skipPomModules>true</skipPomModules>
+                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+              </parameter>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Everything, as .ci/run has it: the long tests, and more rounds of the random ones. -->

@@ -15,6 +15,10 @@
 
   <!-- The program contains this module for `mooring bench`. What is optional here serves only the
        benchmarks of single engines (package engine), which stay out of the program. -->
+  <properties>
+    <unpublished>true</unpublished>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>

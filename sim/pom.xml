@@ -14,6 +14,10 @@
   <name>Mooring simulator</name>
   <description>Whole clusters on simulated time, disks and network, and the checkers of their histories</description>
 
+  <properties>
+    <unpublished>true</unpublished>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>

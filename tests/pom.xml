@@ -15,6 +15,7 @@
   <description>Tests with real processes and clients, and the checks of the whole source tree</description>
 
   <properties>
+    <unpublished>true</unpublished>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

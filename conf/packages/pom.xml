@@ -17,6 +17,7 @@
   <description>A tarball, a Debian package and a container image of the server, made with -Ppackages</description>
 
   <properties>
+    <unpublished>true</unpublished>
     <jar>${project.basedir}/../../cli/target/mooring.jar</jar>
     <completion>${project.build.directory}/completion/mooring</completion>
     <package.name>mooring-${project.version}</package.name>

@@ -1,0 +1,70 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.mooring</groupId>
+    <artifactId>mooring-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>mooring-storage-tck</artifactId>
+  <name>Mooring storage: conformance kit</name>
+  <description>The tests that a storage engine must pass, with the libraries that they need</description>
+
+  <properties>
+    <!-- These are tests, and are checked as such in api. -->
+    <errorprone>-XDerrorprone=off</errorprone>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>compile</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <!--
+      The kit is also in the tests classifier of mooring-api, which brings no dependencies. That
+      module is built first, so the sources are there.
+    -->
+    <sourceDirectory>../api/src/test/java</sourceDirectory>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-compiler-plugin</artifactId>
+          <configuration>
+            <includes>
+              <include>**/tck/*.java</include>
+              <include>**/testing/*.java</include>
+            </includes>
+          </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-source-plugin</artifactId>
+          <configuration>
+            <includes>
+              <include>**/tck/*.java</include>
+              <include>**/testing/*.java</include>
+            </includes>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
+  </build>
+</project>
