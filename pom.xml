@@ -85,7 +85,7 @@
     <exec-plugin.version>3.6.4</exec-plugin.version>
     <!-- Publishing: jars of sources and Javadoc; the comparison with the released API. -->
     <source-plugin.version>3.3.1</source-plugin.version>
-    <javadoc-plugin.version>3.11.3</javadoc-plugin.version>
+    <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <japicmp.version>0.26.1</japicmp.version>
 
     <!-- True in the modules that only make or test the program. All others are in bom/pom.xml. -->
@@ -560,6 +560,7 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
+              <use>false</use>
               <notimestamp>true</notimestamp>
               <detectOfflineLinks>false</detectOfflineLinks>
               <sourceFileIncludes>
@@ -590,13 +591,13 @@
     <profile>
       <!--
         Fails if a program that was written for the released API, which .ci/releases has built, may
-        no longer link or compile. A module that was not released yet is skipped.
+        no longer link or compile.
       -->
       <id>released-api</id>
       <activation>
-        <property>
-          <name>releases</name>
-        </property>
+        <file>
+          <exists>${releases}/api</exists>
+        </file>
       </activation>
       <build>
         <plugins>
@@ -625,7 +626,6 @@
                   <include>io.mooring.testkit</include>
                 </includes>
                 <includeExclusively>true</includeExclusively>
-                <ignoreMissingOldVersion>true</ignoreMissingOldVersion>
                 <onlyModified>true</onlyModified>
                 <skipPomModules>true</skipPomModules>
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
