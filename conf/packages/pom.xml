@@ -108,6 +108,14 @@
                   </mapper>
                 </data>
                 <data>
+                  <src>${project.basedir}/plugins/README</src>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share/mooring/plugins</prefix>
+                  </mapper>
+                </data>
+                <data>
                   <src>${project.basedir}/deb/mooring.service</src>
                   <type>file</type>
                   <mapper>
