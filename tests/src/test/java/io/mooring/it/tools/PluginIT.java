@@ -34,12 +34,14 @@ class PluginIT {
           "acme",
           """
           System.out.println("acme opens with " + config.option(SHELVES).orElse(0L) + " shelves");
-          return java.util.ServiceLoader.load(EngineProvider.class, MvccEngine.class.getClassLoader())
+          ClassLoader program = MvccEngine.class.getClassLoader();
+          return java.util.ServiceLoader.load(EngineProvider.class, program)
               .stream().map(found -> found.get()).filter(found -> found.name().equals("memory"))
               .findAny().get().open(config);
           """,
           """
-          static final EngineOption<Long> SHELVES = EngineOption.number("shelves", "how many", 1, 9);
+          static final EngineOption<Long> SHELVES =
+              EngineOption.number("shelves", "how many", 1, 9);
           public java.util.List<EngineOption<?>> supportedOptions() {
             return java.util.List.of(SHELVES);
           }
