@@ -14,6 +14,7 @@
   <packaging>pom</packaging>
 
   <modules>
+    <module>engine</module>
     <module>testkit-plain</module>
     <module>testkit-spring-boot-3</module>
     <module>testkit-spring-boot-4</module>

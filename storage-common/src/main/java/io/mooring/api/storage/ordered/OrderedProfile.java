@@ -36,11 +36,14 @@ public record OrderedProfile(
    */
   public static final long LAZY_OVERLAY_BYTES = 64L << 20;
 
-  /** The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}. */
+  /**
+   * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}.
+   * Most of this cache is direct memory, of which the JVM allows as much as it has heap.
+   */
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(
           "cache-bytes",
-          "recently used keys on the heap, at most half of it (default: by heap and store)",
+          "cache of recently used keys, up to half the heap's size (default: by heap and store)",
           1L << 20,
           Runtime.getRuntime().maxMemory() / 2 >> 20 << 20);
 
