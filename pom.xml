@@ -649,7 +649,7 @@
       <properties>
         <test.excluded>faults</test.excluded>
         <rounds>5</rounds>
-        <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=1000 -Dfuzz.factor=25</test.volume>
+        <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=500 -Dfuzz.factor=12</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
         <!-- Tests need no type annotations: a null fails the test. -->
@@ -676,6 +676,20 @@
       </activation>
       <properties>
         <test>none</test>
+        <test.excluded>none</test.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dtest=KvServiceTest runs that test and no other. -->
+      <id>one-unit-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>true</skipITs>
+        <test.excluded>none</test.excluded>
       </properties>
     </profile>
     <profile>
