@@ -12,7 +12,7 @@ public class MooringResource implements QuarkusTestResourceLifecycleManager {
   @Override
   public Map<String, String> start() {
     cluster = MooringCluster.start();
-    return Map.of("quarkus.rest-client.mooring.url", cluster.clientUrls().get(0).toString());
+    return Map.of("quarkus.rest-client.mooring.url", cluster.endpoints());
   }
 
   @Override

@@ -22,7 +22,7 @@ class ApplicationTest {
 
   @DynamicPropertySource
   static void mooringUrl(DynamicPropertyRegistry properties) {
-    properties.add("mooring.url", () -> MOORING.cluster().clientUrls().get(0).toString());
+    properties.add("mooring.url", () -> MOORING.cluster().endpoints());
   }
 
   @LocalServerPort int port;

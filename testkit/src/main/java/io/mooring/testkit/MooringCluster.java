@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +75,11 @@ public final class MooringCluster implements AutoCloseable {
     return members.stream().map(ClusterMember::clientUrl).toList();
   }
 
+  /** Returns the {@link #clientUrls} separated by commas, as etcdctl and properties take them. */
+  public String endpoints() {
+    return clientUrls().stream().map(URI::toString).collect(Collectors.joining(","));
+  }
+
   /** Returns the members, running or not, in the order of {@link #clientUrls}. */
   public List<ClusterMember> members() {
     return members;
@@ -125,7 +131,8 @@ public final class MooringCluster implements AutoCloseable {
    * where it was.
    *
    * <p>If a test has changed the membership through the API, or a member has failed, the cluster is
-   * instead founded again at the same URLs, and its revision begins at 1.
+   * instead founded again at the same URLs, and its revision begins at 1. Clients that watch or
+   * cache must then be created anew.
    */
   public void reset() {
     control.reset();
@@ -247,6 +254,19 @@ public final class MooringCluster implements AutoCloseable {
     private @Nullable List<String> childOptions;
 
     private Builder() {}
+
+    /** Returns a builder that later changes of this one do not reach. */
+    Builder copy() {
+      Builder copy = new Builder();
+      copy.flags.putAll(flags);
+      memberFlags.forEach((member, own) -> copy.memberFlags.put(member, new HashMap<>(own)));
+      copy.users.putAll(users);
+      copy.members = members;
+      copy.memoryBytes = memoryBytes;
+      copy.tls = tls;
+      copy.childOptions = childOptions;
+      return copy;
+    }
 
     /**
      * Sets the number of members; 1 by default.

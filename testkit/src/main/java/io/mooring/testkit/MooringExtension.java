@@ -1,7 +1,6 @@
 package io.mooring.testkit;
 
 import io.mooring.testkit.internal.FailureLogs;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -10,6 +9,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 
 /**
  * Manages a cluster for JUnit 5 or 6, and injects it into parameters of type {@link
@@ -23,14 +23,16 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  *
  * <p>In a static field, or in {@code ExtendWith} on a class, it has one cluster for the class and
  * {@linkplain MooringCluster#reset resets} it before each test, so these tests must not run
- * concurrently. In an instance field it has a new cluster for each test. The cluster starts when it
- * is first asked for. {@link MooringTest} is the short form.
+ * concurrently. The reset follows the constructor and precedes the BeforeEach methods. In an
+ * instance field it has a new cluster for each test. The cluster starts when it is first asked for.
+ * {@link MooringTest} is the short form.
  */
 public final class MooringExtension
     implements BeforeAllCallback,
         BeforeEachCallback,
         AfterEachCallback,
         AfterAllCallback,
+        TestInstancePreDestroyCallback,
         ParameterResolver {
 
   private static final ExtensionContext.Namespace NAMESPACE =
@@ -53,9 +55,9 @@ public final class MooringExtension
     this.resets = resets;
   }
 
-  /** Returns an extension for the cluster that a builder describes. */
+  /** Returns an extension for the cluster that a builder describes at this moment. */
   public static MooringExtension of(MooringCluster.Builder builder) {
-    return new MooringExtension(Objects.requireNonNull(builder, "builder"), true);
+    return new MooringExtension(builder.copy(), true);
   }
 
   /**
@@ -85,7 +87,7 @@ public final class MooringExtension
   @Override
   public synchronized void beforeEach(ExtensionContext context) {
     context.getStore(NAMESPACE).put(this, FailureLogs.record());
-    if (resets && cluster != null) {
+    if (resets && openClasses > 0 && cluster != null) {
       cluster.reset();
     }
   }
@@ -102,6 +104,12 @@ public final class MooringExtension
   @Override
   public synchronized void afterAll(ExtensionContext context) {
     openClasses = Math.max(0, openClasses - 1);
+    closeUnlessShared();
+  }
+
+  /** A disabled test gets no afterEach, but its field initializers may have started the cluster. */
+  @Override
+  public synchronized void preDestroyTestInstance(ExtensionContext context) {
     closeUnlessShared();
   }
 

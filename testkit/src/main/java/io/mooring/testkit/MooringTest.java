@@ -51,6 +51,9 @@ public @interface MooringTest {
   /** Whether the members run in a {@linkplain MooringCluster.Builder#childProcess child JVM}. */
   boolean childProcess() default false;
 
-  /** Whether the cluster is reset before each test. That also deletes what a BeforeAll wrote. */
+  /**
+   * Whether the cluster is reset before each test. That also deletes what a BeforeAll method or a
+   * constructor wrote.
+   */
   boolean reset() default true;
 }

@@ -38,6 +38,8 @@ class BuilderIT {
 
       assertThat(cluster.member(0).logs()).contains("member m0 is ready").doesNotContain(" m1  ");
       assertThat(cluster.member(1).logs()).isEmpty();
+      assertThat(cluster.endpoints())
+          .isEqualTo(cluster.member(0).clientUrl() + "," + cluster.member(1).clientUrl());
     }
   }
 
@@ -58,7 +60,7 @@ class BuilderIT {
 
   @Test
   void aMemberThatCannotStartSaysWhy() throws Exception {
-    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getAllByName("127.0.0.1")[0])) {
       String url = "http://127.0.0.1:" + taken.getLocalPort();
       MooringCluster.Builder builder =
           MooringCluster.builder().members(3).flag(2, "listen-metrics-urls", url);

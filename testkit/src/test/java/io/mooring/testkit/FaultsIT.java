@@ -9,8 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.etcd.jetcd.options.GetOption;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +52,7 @@ class FaultsIT {
     first.kill();
 
     assertThat(first.isRunning()).isFalse();
-    assertThatThrownBy(() -> new Socket("127.0.0.1", first.clientUrl().getPort()).close())
+    assertThatThrownBy(() -> new Socket(loopback(), first.clientUrl().getPort()).close())
         .isInstanceOf(ConnectException.class);
     assertThat(cluster.leader()).isNotSameAs(first);
     try (Jetcd client = new Jetcd(cluster.leader())) {
@@ -74,7 +76,7 @@ class FaultsIT {
     for (int port : List.of(member.clientUrl().getPort(), member.peerUrl().getPort())) {
       try (Socket other = new Socket()) {
         other.setReuseAddress(false);
-        assertThatThrownBy(() -> other.bind(new InetSocketAddress("127.0.0.1", port)))
+        assertThatThrownBy(() -> other.bind(new InetSocketAddress(loopback(), port)))
             .hasMessageContaining("in use");
       }
     }
@@ -113,7 +115,7 @@ class FaultsIT {
       stuck.putLeased("lock", Duration.ofMinutes(10));
 
       first.pause();
-      CompletableFuture<?> status =
+      CompletableFuture<?> read =
           stuck.client.getKVClient().get(Jetcd.bytes("lock"), serializable());
 
       assertThat(cluster.leader()).isNotSameAs(first);
@@ -121,10 +123,10 @@ class FaultsIT {
       try (Jetcd client = new Jetcd(cluster.leader())) {
         assertThat(client.get("lock")).isNull();
       }
-      assertThat(status).isNotDone();
+      assertThat(read).isNotDone();
 
       first.resume();
-      join(status);
+      join(read);
       await().until(() -> stuck.getLocal("lock") == null);
     }
   }
@@ -241,6 +243,10 @@ class FaultsIT {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> cluster.advance(Duration.ofSeconds(Long.MAX_VALUE)))
         .withMessageContaining("100 years");
+  }
+
+  private static InetAddress loopback() throws UnknownHostException {
+    return InetAddress.getAllByName("127.0.0.1")[0];
   }
 
   private static GetOption serializable() {

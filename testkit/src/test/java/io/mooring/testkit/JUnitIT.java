@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -92,20 +93,26 @@ class JUnitIT {
   static class InstanceField {
     @RegisterExtension final MooringExtension mooring = new MooringExtension();
 
-    @Test
-    void first() {
-      SEEN.put("first", mooring.cluster());
+    InstanceField() {
+      SEEN.put("instance " + SEEN.size(), mooring.cluster());
     }
 
     @Test
-    void second(MooringCluster cluster) {
-      SEEN.put("second", cluster);
+    void enabled(MooringCluster cluster) {
+      assertThat(cluster).isSameAs(mooring.cluster());
+      assertThat(cluster.logs()).doesNotContain("reset");
+    }
+
+    @Test
+    @Disabled("its instance is created nevertheless")
+    void disabled() {
+      fail("disabled");
     }
   }
 
   @Test
   void anInstanceFieldHasAClusterForEachTest() {
-    run(InstanceField.class, true);
+    assertThat(run(InstanceField.class, true).summary.getTestsSucceededCount()).isEqualTo(1);
 
     assertThat(SEEN.values())
         .hasSize(2)

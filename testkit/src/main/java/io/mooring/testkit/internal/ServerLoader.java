@@ -3,11 +3,11 @@ package io.mooring.testkit.internal;
 import io.mooring.testkit.internal.bridge.ClusterControl;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,21 +28,25 @@ final class ServerLoader extends URLClassLoader {
     registerAsParallelCapable();
   }
 
-  private ServerLoader(URL serverJar) {
-    super("mooring-server", new URL[] {serverJar}, getPlatformClassLoader());
+  /** Open as long as the JVM runs. */
+  private final JarFile jar;
+
+  private ServerLoader(Path serverJar) throws IOException {
+    super("mooring-server", new URL[] {serverJar.toUri().toURL()}, getPlatformClassLoader());
+    jar = new JarFile(serverJar.toFile(), false, JarFile.OPEN_READ, Runtime.version());
   }
 
   /** Returns the loader of this JVM. Native libraries are unpacked beside the jar. */
   static synchronized ServerLoader of(Path serverJar) {
     if (instance == null) {
       try {
-        ServerLoader loader = new ServerLoader(serverJar.toUri().toURL());
+        ServerLoader loader = new ServerLoader(serverJar);
         loader
             .loadClass(PropertyRedirect.TARGET)
             .getMethod("initialize", Path.class)
             .invoke(null, serverJar.getParent());
         instance = loader;
-      } catch (MalformedURLException | ReflectiveOperationException e) {
+      } catch (IOException | ReflectiveOperationException e) {
         throw new IllegalStateException("cannot load the server from " + serverJar, e);
       }
     }
@@ -61,29 +65,43 @@ final class ServerLoader extends URLClassLoader {
     }
   }
 
+  /** Most of a first start is class loading, and the parent would throw for each of these. */
+  @Override
+  protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+    if (!name.startsWith("io.") && !name.startsWith("com.google.")) {
+      return super.loadClass(name, resolve);
+    }
+    synchronized (getClassLoadingLock(name)) {
+      Class<?> loaded = findLoadedClass(name);
+      return loaded != null ? loaded : findClass(name);
+    }
+  }
+
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
     if (name.startsWith(BRIDGE)) {
       return Class.forName(name, false, ServerLoader.class.getClassLoader());
     }
-    String file = name.replace('.', '/') + ".class";
-    URL source =
-        name.startsWith(DRIVER) ? ServerLoader.class.getResource("/" + file) : findResource(file);
-    if (source == null) {
-      throw new ClassNotFoundException(name);
+    try (InputStream file = open(name)) {
+      if (file == null) {
+        throw new ClassNotFoundException(name);
+      }
+      byte[] bytes = file.readAllBytes();
+      if (!name.equals(PropertyRedirect.TARGET)) {
+        bytes = PropertyRedirect.apply(bytes);
+      }
+      return defineClass(name, bytes, 0, bytes.length);
+    } catch (IOException e) {
+      throw new ClassNotFoundException(name, e);
     }
-    byte[] bytes = read(source);
-    if (!name.equals(PropertyRedirect.TARGET)) {
-      bytes = PropertyRedirect.apply(bytes);
-    }
-    return defineClass(name, bytes, 0, bytes.length);
   }
 
-  private static byte[] read(URL source) {
-    try (InputStream in = source.openStream()) {
-      return in.readAllBytes();
-    } catch (IOException e) {
-      throw new UncheckedIOException("reading " + source, e);
+  private @Nullable InputStream open(String className) throws IOException {
+    String file = className.replace('.', '/') + ".class";
+    if (className.startsWith(DRIVER)) {
+      return ServerLoader.class.getResourceAsStream("/" + file);
     }
+    JarEntry entry = jar.getJarEntry(file); // cheaper than a URL
+    return entry != null ? jar.getInputStream(entry) : getResourceAsStream(file);
   }
 }

@@ -1,7 +1,9 @@
 package io.mooring.testkit.internal;
 
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -25,6 +27,7 @@ final class Workspace {
   private static final String SERVER_JAR = "/META-INF/mooring/server.jar";
   private static final String PREFIX = "mooring-testkit-";
   private static final String LOCK = "LOCK";
+  private static final int COPY_BYTES = 256 << 10;
 
   private static @Nullable Workspace instance;
 
@@ -66,9 +69,19 @@ final class Workspace {
       if (jar == null) {
         throw new IOException("the test kit's jar lacks " + SERVER_JAR);
       }
-      Files.copy(jar, workspace.serverJar());
+      copy(jar, workspace.serverJar());
     }
     return workspace;
+  }
+
+  /** {@link Files#copy} would take thousands of system calls for a file of this size. */
+  private static void copy(InputStream source, Path target) throws IOException {
+    byte[] chunk = new byte[COPY_BYTES];
+    try (OutputStream out = new FileOutputStream(target.toFile())) {
+      for (int length; (length = source.readNBytes(chunk, 0, chunk.length)) > 0; ) {
+        out.write(chunk, 0, length);
+      }
+    }
   }
 
   Path serverJar() {

@@ -198,8 +198,9 @@ public final class ClusterDriver implements ClusterControl {
     }
     log.note("advance by " + time);
     MemberSlot leader = members.awaitLeader();
-    members.all().stream().filter(other -> other != leader).forEach(other -> other.advance(time));
-    CompletableFuture<Long> expired = leader.advance(time);
+    List<CompletableFuture<Long>> all =
+        members.all().stream().map(member -> member.advance(time)).toList();
+    CompletableFuture<Long> expired = all.get(members.all().indexOf(leader));
     members.await("the expiry of leases", expired::isDone);
     if (expired.join() == 0) {
       throw new IllegalStateException(

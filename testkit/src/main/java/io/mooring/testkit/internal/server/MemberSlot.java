@@ -160,10 +160,15 @@ final class MemberSlot {
     return member().view();
   }
 
-  /** The members as this one knows them, or knew them last; empty if it has never served. */
+  /**
+   * The members as this one knows them, or knew them last; empty if it has never served. They lack
+   * names and client URLs, which each member publishes in its own time.
+   */
   List<Member> membership() {
     try {
-      return view().members().list();
+      return view().members().list().stream()
+          .map(member -> member.toBuilder().clearName().clearClientURLs().build())
+          .toList();
     } catch (IllegalStateException notServing) {
       return lastMembership;
     }

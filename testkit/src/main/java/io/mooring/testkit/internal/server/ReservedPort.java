@@ -28,7 +28,7 @@ final class ReservedPort {
 
   ReservedPort() {
     try {
-      InetAddress host = InetAddress.getByName(HOST);
+      InetAddress host = InetAddress.getAllByName(HOST)[0];
       port = SHARES_PORTS ? hold(host) : FreePorts.reserve(host);
     } catch (IOException e) {
       close();
