@@ -26,6 +26,7 @@
     <module>storage-memory</module>
     <module>storage-lmdb</module>
     <module>storage-rocksdb</module>
+    <module>client</module>
     <module>node</module>
     <module>sim</module>
     <module>bench</module>
@@ -56,6 +57,8 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- The release that LMDB's binding brings. -->
     <asm.version>9.7.1</asm.version>
+    <!-- Optional: the meters of the client. -->
+    <micrometer.version>1.18.0</micrometer.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -232,6 +235,16 @@
         <groupId>io.mooring</groupId>
         <artifactId>mooring-bench</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-core</artifactId>
+        <version>${micrometer.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>

@@ -1,0 +1,69 @@
+package io.mooring.client;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.FunctionTimer;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.mooring.client.internal.Stats;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The meters of a client, named {@code mooring.client.*}. Only this class needs Micrometer, which
+ * the application brings.
+ */
+public final class ClientMetrics implements MeterBinder {
+
+  private static final String PREFIX = "mooring.client.";
+
+  private final Stats stats;
+  private final Tags tags;
+
+  /**
+   * Creates the binder.
+   *
+   * @param tags keys and values in turn, which tell several clients apart
+   */
+  public ClientMetrics(MooringClient client, String... tags) {
+    this.stats = client.transport().stats;
+    this.tags = Tags.of(tags);
+  }
+
+  @Override
+  public void bindTo(MeterRegistry registry) {
+    FunctionTimer.builder(
+            PREFIX + "calls",
+            stats,
+            it -> it.calls.sum(),
+            it -> it.callNanos.doubleValue(),
+            TimeUnit.NANOSECONDS)
+        .description("Calls that have ended, with all their attempts")
+        .tags(tags)
+        .register(registry);
+    counter(registry, "failures", "Calls that have failed", stats.failures);
+    counter(registry, "retries", "Attempts after the first of a call", stats.retries);
+    counter(registry, "connections", "Changes to a new connection", stats.connections);
+    counter(registry, "watch.events", "Events received for listeners", stats.watchEvents);
+    counter(registry, "sessions.lost", "Sessions that were lost", stats.sessionsLost);
+    gauge(registry, "pending", "Calls that have not ended", stats.pendingCalls);
+    gauge(registry, "watches", "Running watches", stats.watches);
+    gauge(registry, "sessions", "Open sessions", stats.sessions);
+  }
+
+  private void counter(MeterRegistry registry, String name, String description, LongAdder count) {
+    FunctionCounter.builder(PREFIX + name, count, LongAdder::doubleValue)
+        .description(description)
+        .tags(tags)
+        .register(registry);
+  }
+
+  private void gauge(MeterRegistry registry, String name, String description, AtomicInteger value) {
+    Gauge.builder(PREFIX + name, value, AtomicInteger::doubleValue)
+        .description(description)
+        .tags(tags)
+        .register(registry);
+  }
+}

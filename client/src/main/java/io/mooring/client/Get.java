@@ -1,0 +1,129 @@
+package io.mooring.client;
+
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.ResponseOp;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+
+/** Reads keys, in ascending order and linearizably unless an option says otherwise. */
+public final class Get extends Op<GetResult> {
+
+  /** What a result is sorted by. */
+  public enum Sort {
+    KEY,
+    VERSION,
+    CREATE_REVISION,
+    MOD_REVISION,
+    VALUE
+  }
+
+  final RangeRequest proto;
+
+  private Get(RangeRequest.Builder proto) {
+    this.proto = proto.build();
+  }
+
+  /** Reads one key. */
+  public static Get key(String key) {
+    return of(KeyRange.key(key));
+  }
+
+  /** Reads the keys that begin with a prefix. */
+  public static Get prefix(String prefix) {
+    return of(KeyRange.prefix(prefix));
+  }
+
+  /** Reads a range. For one that may not fit into memory, see {@link MooringClient#scan}. */
+  public static Get of(KeyRange range) {
+    return new Get(RangeRequest.newBuilder().setKey(range.start).setRangeEnd(range.end));
+  }
+
+  /** Reads the keys as they were at a revision, which must be positive and not yet compacted. */
+  public Get atRevision(long revision) {
+    return new Get(proto.toBuilder().setRevision(checkPositive("the revision", revision)));
+  }
+
+  /** Returns at most so many keys; the limit must be positive. */
+  public Get limit(long keys) {
+    return new Get(proto.toBuilder().setLimit(checkPositive("the limit", keys)));
+  }
+
+  /** Sorts the keys, smallest first, before the limit applies. */
+  public Get ascending(Sort by) {
+    return sorted(by, RangeRequest.SortOrder.ASCEND);
+  }
+
+  /** Sorts the keys, largest first, before the limit applies. */
+  public Get descending(Sort by) {
+    return sorted(by, RangeRequest.SortOrder.DESCEND);
+  }
+
+  private Get sorted(Sort by, RangeRequest.SortOrder order) {
+    RangeRequest.SortTarget target =
+        switch (by) {
+          case KEY -> RangeRequest.SortTarget.KEY;
+          case VERSION -> RangeRequest.SortTarget.VERSION;
+          case CREATE_REVISION -> RangeRequest.SortTarget.CREATE;
+          case MOD_REVISION -> RangeRequest.SortTarget.MOD;
+          case VALUE -> RangeRequest.SortTarget.VALUE;
+        };
+    return new Get(proto.toBuilder().setSortTarget(target).setSortOrder(order));
+  }
+
+  /** Leaves the values empty. */
+  public Get keysOnly() {
+    return new Get(proto.toBuilder().setKeysOnly(true));
+  }
+
+  /** Returns only {@link GetResult#count}. */
+  public Get countOnly() {
+    return new Get(proto.toBuilder().setCountOnly(true));
+  }
+
+  /** Lets a member answer without asking a majority. The result may be stale. */
+  public Get serializable() {
+    return new Get(proto.toBuilder().setSerializable(true));
+  }
+
+  /** Keeps the keys whose create revision lies between two inclusive bounds; 0 is no bound. */
+  public Get createdBetween(long min, long max) {
+    checkBounds(min, max);
+    return new Get(proto.toBuilder().setMinCreateRevision(min).setMaxCreateRevision(max));
+  }
+
+  /** Keeps the keys whose mod revision lies between two inclusive bounds; 0 is no bound. */
+  public Get modifiedBetween(long min, long max) {
+    checkBounds(min, max);
+    return new Get(proto.toBuilder().setMinModRevision(min).setMaxModRevision(max));
+  }
+
+  private static void checkBounds(long min, long max) {
+    if (min < 0 || max < 0) {
+      throw new IllegalArgumentException("a revision is negative: " + Math.min(min, max));
+    }
+  }
+
+  @Override
+  Call<?, ?, GetResult> call() {
+    return new Call<>(
+        proto.getSerializable() ? Rpc.SERIALIZABLE_RANGE : Rpc.RANGE,
+        proto,
+        got -> new GetResult(got, got.getHeader().getRevision()));
+  }
+
+  @Override
+  RequestOp request() {
+    return RequestOp.newBuilder().setRequestRange(proto).build();
+  }
+
+  @Override
+  GetResult result(ResponseOp response, long revision) {
+    return new GetResult(response.getResponseRange(), revision);
+  }
+
+  @Override
+  boolean isReadOnly() {
+    return true;
+  }
+}

@@ -1,0 +1,59 @@
+package io.mooring.client;
+
+import io.mooring.client.internal.Transport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Walks back through the versions of a key: each lies just before the mod revision of the next. */
+final class History {
+
+  private final Transport transport;
+  private final Get get;
+  private final int limit;
+  private final List<KeyValue> versions = new ArrayList<>();
+  private final CompletableFuture<List<KeyValue>> result = new CompletableFuture<>();
+
+  private History(Transport transport, Get get, int limit) {
+    this.transport = transport;
+    this.get = get;
+    this.limit = limit;
+  }
+
+  static CompletableFuture<List<KeyValue>> read(Transport transport, Bytes key, int limit) {
+    Op.checkPositive("the limit", limit);
+    History history = new History(transport, Get.of(KeyRange.key(key)), limit);
+    history.read(history.get);
+    return transport.publish(history.result);
+  }
+
+  private void read(Get version) {
+    var unused =
+        transport
+            .callOnLoop(version.call())
+            .whenComplete(
+                (found, error) -> {
+                  if (error == null) {
+                    found.first().ifPresentOrElse(this::add, this::finish);
+                  } else if (error instanceof MooringException failure
+                      && failure.reason() == MooringException.Reason.COMPACTED) {
+                    finish();
+                  } else {
+                    result.completeExceptionally(error);
+                  }
+                });
+  }
+
+  private void add(KeyValue version) {
+    versions.add(version);
+    if (version.version() == 1 || versions.size() == limit) {
+      finish();
+    } else {
+      read(get.atRevision(version.modRevision() - 1));
+    }
+  }
+
+  private void finish() {
+    result.complete(List.copyOf(versions));
+  }
+}

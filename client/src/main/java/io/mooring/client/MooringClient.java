@@ -1,0 +1,248 @@
+package io.mooring.client;
+
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.mvccpb.Event;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.ExactlyOnce;
+import io.mooring.client.internal.Internals;
+import io.mooring.client.internal.LeaseKeeper;
+import io.mooring.client.internal.Rpc;
+import io.mooring.client.internal.Settings;
+import io.mooring.client.internal.Subscription;
+import io.mooring.client.internal.Transport;
+import io.mooring.client.internal.Watches;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * A client of a Mooring or etcd cluster. One is enough for an application: share it, and close it
+ * at the end.
+ *
+ * <p><b>Calls</b> return futures and never block; {@link #blocking} has the blocking form. Each has
+ * a deadline, and fails with a {@link MooringException}. Until then, reads are repeated on other
+ * members. A write is repeated only if it certainly was not applied; otherwise it fails with {@code
+ * OUTCOME_UNKNOWN}, unless it was made by {@link #executeOnce}. Calls that overlap may be applied
+ * in any order. Cancelling a future stops further attempts, but not one that is under way.
+ *
+ * <p><b>Callbacks</b>, those of futures too, run on threads of the client that do no I/O for it, so
+ * they may block. See {@link ClientBuilder#executor}.
+ */
+public final class MooringClient implements AutoCloseable {
+
+  static {
+    Internals.register(MooringClient::transport, builder -> builder.settings);
+  }
+
+  private final Transport transport;
+  private final Watches watches;
+  private final LeaseKeeper keeper;
+  private final ExactlyOnce exactlyOnce;
+  private final AtomicReference<Session> shared = new AtomicReference<>();
+
+  MooringClient(Settings settings) {
+    transport = new Transport(settings);
+    watches = new Watches(transport);
+    keeper = new LeaseKeeper(transport);
+    exactlyOnce = new ExactlyOnce(transport, keeper);
+  }
+
+  /**
+   * Returns a client with default settings. Its first call connects.
+   *
+   * @param endpoints as for {@link ClientBuilder#endpoints(String...)}
+   */
+  public static MooringClient connect(String... endpoints) {
+    return builder().endpoints(endpoints).build();
+  }
+
+  /** Returns a client with default settings, for URLs such as those of the test kit. */
+  public static MooringClient connect(Collection<URI> urls) {
+    return builder().urls(urls).build();
+  }
+
+  /** Returns a builder, for TLS, users and other settings. */
+  public static ClientBuilder builder() {
+    return new ClientBuilder();
+  }
+
+  /** Returns the blocking form of this client. */
+  public BlockingClient blocking() {
+    return new BlockingClient(this);
+  }
+
+  /** Reads a key. */
+  public CompletableFuture<Optional<KeyValue>> get(String key) {
+    return transport.call(Get.key(key).call().map(GetResult::first));
+  }
+
+  /** Writes a key. */
+  public CompletableFuture<PutResult> put(String key, String value) {
+    return execute(Put.of(key, value));
+  }
+
+  /** Deletes a key. */
+  public CompletableFuture<DeleteResult> delete(String key) {
+    return execute(Delete.key(key));
+  }
+
+  /** Executes a {@link Get}, {@link Put}, {@link Delete} or {@link Txn}. */
+  public <R> CompletableFuture<R> execute(Op<R> op) {
+    return transport.call(op.call());
+  }
+
+  /** Executes an operation with a timeout of its own. */
+  public <R> CompletableFuture<R> execute(Op<R> op, Duration timeout) {
+    return transport.call(op.call().timeout(timeout));
+  }
+
+  /**
+   * Executes an operation exactly once: when an answer is lost, the client finds out whether the
+   * write was applied, and repeats it only if not. {@code OUTCOME_UNKNOWN} remains for a cluster
+   * that stays away beyond the deadline, or longer than the TTL of {@link #session}.
+   *
+   * <p>Each such write also writes a small key below {@link ClientBuilder#exactlyOncePrefix}, which
+   * the user must be allowed to read and write, and so always makes a revision.
+   */
+  public <R> CompletableFuture<R> executeOnce(Op<R> op) {
+    return executeOnce(op, transport.timeout());
+  }
+
+  /**
+   * Executes an operation {@linkplain #executeOnce(Op) exactly once}, with a timeout of its own.
+   */
+  public <R> CompletableFuture<R> executeOnce(Op<R> op, Duration timeout) {
+    return op.isReadOnly()
+        ? execute(op, timeout)
+        : exactlyOnce.execute(op.request(), Settings.nanos("the timeout", timeout), op::result);
+  }
+
+  /**
+   * Reads a range of any size, at one revision and in ascending order of keys. Each subscriber gets
+   * a read of its own, page by page as it requests more; each page has the client's timeout. It
+   * fails with {@code COMPACTED} if that revision is compacted meanwhile.
+   *
+   * @throws IllegalArgumentException if the read has another order, or only counts
+   */
+  public Flow.Publisher<KeyValue> scan(Get get) {
+    return new ScanPublisher(transport, get);
+  }
+
+  /**
+   * Reads the versions of a key, newest first, back to its creation or to the last compaction.
+   * Empty if the key does not exist. For deleted keys and for ranges, see {@link
+   * Watch#fromRevision}.
+   *
+   * @param limit the most versions to return; each costs one read
+   */
+  public CompletableFuture<List<KeyValue>> history(Bytes key, int limit) {
+    return History.read(transport, key, limit);
+  }
+
+  /**
+   * Discards the history before a revision, in the whole store. Fails with {@code COMPACTED} if
+   * that has been done already.
+   */
+  public CompletableFuture<Void> compact(long revision) {
+    Op.checkPositive("the revision", revision);
+    return transport.call(
+        Call.ignoring(Rpc.COMPACT, CompactionRequest.newBuilder().setRevision(revision).build()));
+  }
+
+  /**
+   * Starts a watch. It survives the loss of members and connections, and ends only by {@link
+   * Watcher#close} or with a call of {@link WatchListener#onError}. All watches share one stream.
+   */
+  public Watcher watch(Watch watch, WatchListener listener) {
+    Objects.requireNonNull(listener, "listener");
+    Subscription.Sink sink =
+        new Subscription.Sink() {
+          @Override
+          public void onEvents(List<Event> events, long revision, boolean listing) {
+            listener.onUpdate(new WatchUpdate(events, revision, listing));
+          }
+
+          @Override
+          public void onError(MooringException error) {
+            listener.onError(error);
+          }
+        };
+    KeyRange range = watch.range;
+    return new Watcher(
+        watches.subscribe(
+            range.start, range.end, watch.revision, watch.previous, watch.listing, sink));
+  }
+
+  /** Starts a cache of the keys with a prefix, which must not be empty. */
+  public <T> PrefixCache<T> cache(String prefix, Codec<T> codec) {
+    return new PrefixCache<>(this, prefix, codec);
+  }
+
+  /**
+   * Returns the session that the users of this client share. It is opened by the first call, and by
+   * the first after it has ended. Leave closing it to the client.
+   *
+   * @see ClientBuilder#sessionTtl
+   */
+  public CompletableFuture<Session> session() {
+    return transport.publish(
+        keeper
+            .shared()
+            .thenApply(
+                lease ->
+                    shared.updateAndGet(
+                        known ->
+                            known != null && known.leaseId() == lease.id()
+                                ? known
+                                : new Session(lease))));
+  }
+
+  /**
+   * Opens a session of its own, which ends at the latest with the client.
+   *
+   * @param ttl rounded up to whole seconds
+   */
+  public CompletableFuture<Session> openSession(Duration ttl) {
+    return transport.publish(keeper.open(Settings.seconds("the TTL", ttl)).thenApply(Session::new));
+  }
+
+  /** Returns the calls for leases that the application renews itself, or lets expire. */
+  public Leases leases() {
+    return new Leases(transport, keeper);
+  }
+
+  /** Returns the calls for members, alarms and backups. */
+  public Cluster cluster() {
+    return new Cluster(transport);
+  }
+
+  /** Returns the calls for users and roles. */
+  public Auth auth() {
+    return new Auth(transport);
+  }
+
+  /**
+   * Ends all watches, revokes the leases of all sessions, waiting at most 2 s for that, and closes
+   * the connections. Pending calls fail with {@code CLOSED}, or {@code OUTCOME_UNKNOWN} if they are
+   * writes that have been sent. The future never fails.
+   */
+  public CompletableFuture<Void> closeAsync() {
+    return transport.close();
+  }
+
+  /** Waits for {@link #closeAsync}, except on an event loop, where it only begins it. */
+  @Override
+  public void close() {
+    transport.closeAndWait();
+  }
+
+  Transport transport() {
+    return transport;
+  }
+}

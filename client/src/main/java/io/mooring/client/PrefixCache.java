@@ -1,0 +1,198 @@
+package io.mooring.client;
+
+import io.mooring.client.internal.Mailbox;
+import io.mooring.client.internal.Transport;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decoded values of all keys with a prefix, kept current by a watch. It always shows the prefix
+ * as it was at one revision, and keeps that state while the cluster is away. It is empty until
+ * {@link #ready}. Its keys are whole keys, with the prefix.
+ *
+ * <p>A key that is not UTF-8, or whose value the codec refuses, is logged and counts as absent.
+ */
+public final class PrefixCache<T> implements AutoCloseable {
+
+  private static final System.Logger LOG = System.getLogger(PrefixCache.class.getName());
+
+  private final Transport transport;
+  private final Codec<T> codec;
+  private final Watcher watcher;
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  private final Lock lock = new ReentrantLock();
+  private final TreeMap<String, T> values = new TreeMap<>();
+
+  /** A copy of the values, made when the first reader after a change asks for it. */
+  private volatile @Nullable SortedMap<String, T> snapshot;
+
+  private volatile long revision;
+
+  PrefixCache(MooringClient client, String prefix, Codec<T> codec) {
+    this.transport = client.transport();
+    this.codec = Objects.requireNonNull(codec, "codec");
+    this.watcher =
+        client.watch(
+            Watch.prefix(prefix).withListing(),
+            new WatchListener() {
+              @Override
+              public void onUpdate(WatchUpdate update) {
+                apply(update);
+              }
+
+              @Override
+              public void onError(MooringException error) {
+                WatchListener.super.onError(error);
+                ended.completeExceptionally(error);
+              }
+            });
+  }
+
+  /** Returns a future for the first listing; it fails as that of {@link Watcher#ready} does. */
+  public CompletableFuture<Void> ready() {
+    return watcher.ready();
+  }
+
+  /**
+   * Returns a future that completes when the cache is closed, and fails when it stops following the
+   * store for a reason of {@link WatchListener#onError}. The cache then keeps its last state.
+   */
+  public CompletableFuture<Void> ended() {
+    return transport.publish(ended);
+  }
+
+  /** Returns the value of a key. */
+  public Optional<T> get(String key) {
+    lock.lock();
+    try {
+      return Optional.ofNullable(values.get(key));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns an immutable copy of all entries. It is the same object until something changes. */
+  public SortedMap<String, T> snapshot() {
+    SortedMap<String, T> copy = snapshot;
+    if (copy != null) {
+      return copy;
+    }
+    lock.lock();
+    try {
+      copy = snapshot;
+      if (copy == null) {
+        copy = Collections.unmodifiableSortedMap(new TreeMap<>(values));
+        snapshot = copy;
+      }
+      return copy;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Returns the revision of the last change or listing that the cache shows; 0 before the first.
+   */
+  public long revision() {
+    return revision;
+  }
+
+  /**
+   * Calls a listener with the {@link #snapshot} as soon as the cache is ready, and after changes,
+   * one call at a time. A slow listener skips states, but always gets the newest. It delays neither
+   * the cache nor other listeners; what it throws is logged.
+   */
+  public void addListener(Consumer<? super SortedMap<String, T>> listener) {
+    Listener added = new Listener(Objects.requireNonNull(listener, "listener"));
+    listeners.add(added);
+    if (revision != 0) {
+      added.signal();
+    }
+  }
+
+  /** Removes a listener. At most one more call of it may be under way. */
+  public void removeListener(Consumer<? super SortedMap<String, T>> listener) {
+    listeners.removeIf(each -> each.consumer.equals(listener));
+  }
+
+  /** Stops following the store, without waiting. The last state stays readable. */
+  @Override
+  public void close() {
+    watcher.close();
+    listeners.clear();
+    ended.complete(null);
+  }
+
+  private void apply(WatchUpdate update) {
+    // The codec is the application's, so it runs before the lock is taken.
+    List<WatchEvent> events = update.events().stream().filter(this::hasTextKey).toList();
+    List<Optional<T>> decoded = events.stream().map(this::decode).toList();
+    lock.lock();
+    try {
+      for (int i = 0; i < events.size(); i++) {
+        String key = events.get(i).key().toString();
+        decoded.get(i).ifPresentOrElse(value -> values.put(key, value), () -> values.remove(key));
+      }
+      snapshot = null;
+      revision = update.revision();
+    } finally {
+      lock.unlock();
+    }
+    listeners.forEach(Listener::signal);
+  }
+
+  private boolean hasTextKey(WatchEvent event) {
+    if (!event.key().isText()) {
+      LOG.log(System.Logger.Level.WARNING, "a cache skips a key that is not UTF-8");
+    }
+    return event.key().isText();
+  }
+
+  private Optional<T> decode(WatchEvent event) {
+    if (event.type() == WatchEvent.Type.DELETE) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(event.keyValue().value(codec));
+    } catch (RuntimeException e) {
+      String text = "a cache cannot decode " + event.keyValue() + ": " + e;
+      LOG.log(System.Logger.Level.WARNING, text.replaceAll("\\p{Cntrl}", "?"));
+      return Optional.empty();
+    }
+  }
+
+  private final class Listener {
+    final Consumer<? super SortedMap<String, T>> consumer;
+    final Mailbox mailbox = transport.newMailbox();
+    final AtomicBoolean signalled = new AtomicBoolean();
+
+    Listener(Consumer<? super SortedMap<String, T>> consumer) {
+      this.consumer = consumer;
+    }
+
+    void signal() {
+      if (signalled.compareAndSet(false, true)) {
+        mailbox.execute(
+            () -> {
+              signalled.set(false);
+              if (listeners.contains(this)) {
+                consumer.accept(snapshot());
+              }
+            });
+      }
+    }
+  }
+}

@@ -1,0 +1,286 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request with all its attempts. It is submitted once, to {@link Transport#call}.
+ *
+ * <p>When an answer is overdue, the client looks for another member. A call that may be repeated is
+ * then sent there too, and the first answer counts.
+ *
+ * @param <T> what the caller gets for the response
+ */
+public final class Call<Q extends MessageLite, R extends MessageLite, T extends @Nullable Object>
+    extends Operation {
+
+  final CompletableFuture<T> future = new CompletableFuture<>();
+
+  /** Whether the future completes on the event loop instead of a callback thread. */
+  boolean onLoop;
+
+  /** Whether it counts against {@link Settings#maxPendingCalls}. */
+  boolean counted;
+
+  /** The member that has answered. */
+  @Nullable Endpoint answeredBy;
+
+  private final Rpc<Q, R> method;
+  private final Q request;
+  private final Function<R, T> mapper;
+  private final List<Attempt> attempts = new ArrayList<>(1);
+  private final long createdNs = System.nanoTime();
+  private long patienceNs;
+  private long overdueNs;
+  private boolean overdue;
+  private boolean resendToSameMember;
+  private boolean mayBeApplied;
+  private @Nullable MooringException error;
+
+  /**
+   * Creates a call.
+   *
+   * @param mapper runs on the event loop
+   */
+  public Call(Rpc<Q, R> rpc, Q request, Function<R, T> mapper) {
+    super(rpc);
+    this.method = rpc;
+    this.request = request;
+    this.mapper = mapper;
+  }
+
+  /** Returns a call for the response itself. */
+  public static <Q extends MessageLite, R extends MessageLite> Call<Q, R, R> of(
+      Rpc<Q, R> rpc, Q request) {
+    return new Call<>(rpc, request, response -> response);
+  }
+
+  /** Returns a call whose response says nothing. */
+  @SuppressWarnings("NullAway") // null is the only Void
+  public static <Q extends MessageLite, R extends MessageLite> Call<Q, R, Void> ignoring(
+      Rpc<Q, R> rpc, Q request) {
+    return new Call<>(rpc, request, response -> null);
+  }
+
+  /** Returns a new call of the same request, without the options, and with a converted result. */
+  public <U> Call<Q, R, U> map(Function<T, U> conversion) {
+    return new Call<>(method, request, mapper.andThen(conversion));
+  }
+
+  /** Replaces the client's timeout. */
+  public Call<Q, R, T> timeout(Duration timeout) {
+    timeoutNs = Settings.nanos("the timeout", timeout);
+    return this;
+  }
+
+  /** Asks one member, on a connection of its own, and fails at once if that cannot be opened. */
+  public Call<Q, R, T> at(String endpoint) {
+    Endpoint.parse(endpoint, false);
+    target = endpoint;
+    return this;
+  }
+
+  /** Sets the deadline, by {@link System#nanoTime}. */
+  Call<Q, R, T> until(long deadline) {
+    timeoutNs = Math.max(1, deadline - System.nanoTime());
+    return this;
+  }
+
+  /** Sends the request again after this time even to the same member, whose leader may be gone. */
+  Call<Q, R, T> resendAfter(long delayNs) {
+    patienceNs = delayNs;
+    resendToSameMember = true;
+    return this;
+  }
+
+  /** Returns the error as it was before an unclear attempt made the outcome unknown. */
+  @Nullable MooringException error() {
+    return error;
+  }
+
+  /** Whether an attempt of a write has had no clear answer. Final once the call has ended. */
+  boolean mayBeApplied() {
+    return mayBeApplied;
+  }
+
+  @Override
+  void start(Connection connection, String token) {
+    if (future.isCancelled()) {
+      fail(new MooringException(Reason.CLOSED, "the call was cancelled"));
+      return;
+    }
+    if (rpc.kind == Rpc.Kind.WRITE && !attempts.isEmpty()) {
+      return;
+    }
+    Attempt attempt = new Attempt(connection, token);
+    if (patienceNs == 0) {
+      patienceNs = transport().settings.failoverNs;
+    }
+    overdue = false;
+    overdueNs = attempt.startedNs + patienceNs;
+    attempts.add(attempt);
+    transport().wakeAt(dueNs());
+    attempt.exchange = connection.start(method, request, token, attempt);
+  }
+
+  @Override
+  long dueNs() {
+    boolean watched = !attempts.isEmpty() && target == null && rpc.kind != Rpc.Kind.SLOW;
+    return watched && overdueNs - deadlineNs < 0 ? overdueNs : deadlineNs;
+  }
+
+  @Override
+  void onDue(long nowNs) {
+    Attempt newest = attempts.get(attempts.size() - 1);
+    overdue = true;
+    patienceNs *= 2;
+    overdueNs = nowNs + patienceNs;
+    Connection current = transport().members.connection();
+    if (newest.connection != current || resendToSameMember) {
+      resend();
+    }
+    if (newest.connection.servedNs - newest.startedNs <= 0) {
+      transport().members.suspect(newest.connection);
+    }
+  }
+
+  @Override
+  void onConnected(Connection connection) {
+    if (!attempts.isEmpty()
+        && (overdue || resendToSameMember)
+        && attempts.get(attempts.size() - 1).connection != connection) {
+      resend();
+    }
+  }
+
+  private void resend() {
+    if (rpc.kind != Rpc.Kind.WRITE) {
+      transport().stats.retries.increment();
+      transport().dispatch(this);
+    }
+  }
+
+  @Override
+  void fail(MooringException error) {
+    if (!finish()) {
+      return;
+    }
+    this.error = error;
+    transport().stats.failures.increment();
+    MooringException reported =
+        mayBeApplied
+            ? new MooringException(
+                Reason.OUTCOME_UNKNOWN,
+                "the write may or may not have been applied: " + error.getMessage(),
+                error.getCause())
+            : error;
+    deliver(() -> future.completeExceptionally(reported));
+  }
+
+  private void succeed(R response, Connection connection) {
+    if (!finish()) {
+      return;
+    }
+    answeredBy = connection.endpoint;
+    if (rpc.needsLeader()) {
+      transport().members.onServed(connection, System.nanoTime());
+    }
+    try {
+      T result = mapper.apply(response);
+      deliver(() -> future.complete(result));
+    } catch (RuntimeException e) {
+      deliver(() -> future.completeExceptionally(e));
+    }
+  }
+
+  private boolean finish() {
+    if (done) {
+      return false;
+    }
+    transport().remove(this);
+    for (Attempt attempt : attempts) {
+      if (attempt.exchange != null) {
+        mayBeApplied |= rpc.isWrite() && attempt.exchange.isInFlight();
+        attempt.exchange.cancel();
+      }
+    }
+    transport().stats.calls.increment();
+    transport().stats.callNanos.add(System.nanoTime() - createdNs);
+    return true;
+  }
+
+  private void deliver(Runnable completion) {
+    if (onLoop) {
+      complete(completion);
+    } else {
+      transport().callBack(() -> complete(completion));
+    }
+  }
+
+  private void complete(Runnable completion) {
+    if (counted) {
+      transport().release();
+    }
+    completion.run();
+  }
+
+  /** Says which member has the request, for the message of a timeout. */
+  @Nullable Endpoint awaited() {
+    return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1).connection.endpoint;
+  }
+
+  private final class Attempt implements Exchange.Observer<R> {
+    final Connection connection;
+    final String token;
+    final long startedNs = System.nanoTime();
+    @Nullable Exchange<Q, R> exchange;
+    @Nullable R response;
+
+    Attempt(Connection connection, String token) {
+      this.connection = connection;
+      this.token = token;
+    }
+
+    @Override
+    public Exchange.Leaves leaves() {
+      return rpc.kind == Rpc.Kind.WRITE || rpc.kind == Rpc.Kind.SLOW
+          ? Exchange.Leaves.WHEN_CLOSED
+          : Exchange.Leaves.WHEN_SILENT;
+    }
+
+    @Override
+    public void onMessage(R message) {
+      response = message;
+    }
+
+    @Override
+    public void onEnd(@Nullable Throwable cause, boolean sent) {
+      attempts.remove(this);
+      if (response != null) {
+        succeed(response, connection);
+        return;
+      }
+      Failure failure =
+          Failure.of(
+              connection.endpoint,
+              cause == null ? new IOException("the member sent no response") : cause,
+              sent);
+      mayBeApplied |= rpc.isWrite() && failure.mayBeApplied();
+      lastFailure = failure;
+      boolean curable = transport().remedy(Call.this, failure, connection, token);
+      if (!curable || (mayBeApplied && rpc.kind == Rpc.Kind.WRITE)) {
+        fail(failure.exception());
+      } else if (attempts.isEmpty()) {
+        transport().retry(Call.this);
+      }
+    }
+  }
+}

@@ -1,0 +1,200 @@
+package io.mooring.client.internal;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the application's callbacks, which may block.
+ *
+ * <p>A cached thread pool would wake a thread for each callback, which costs more than the call
+ * itself, and a fixed pool is stopped by a few callbacks that block. Here one worker drains the
+ * queue. A supervisor looks at it every few milliseconds while it is in use, and adds workers when
+ * a task has waited since the last look. All threads exit when they are idle.
+ */
+final class CallbackPool implements Executor {
+
+  private static final System.Logger LOG = System.getLogger(CallbackPool.class.getName());
+  private static final int MAX_WORKERS = 1024;
+  private static final int CORES = Runtime.getRuntime().availableProcessors();
+  private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(4);
+  private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(30);
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition backlog = lock.newCondition();
+  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private final List<Worker> active = new ArrayList<>();
+  private final ArrayDeque<Worker> idle = new ArrayDeque<>();
+  private long added;
+  private long taken;
+  private long tick;
+  private boolean supervised;
+  private boolean closed;
+
+  @Override
+  public void execute(Runnable task) {
+    executeAll(List.of(task));
+  }
+
+  void executeAll(List<Runnable> tasks) {
+    lock.lock();
+    try {
+      queue.addAll(tasks);
+      added += tasks.size();
+      boolean firstHasWorker = active.isEmpty();
+      if (firstHasWorker) {
+        activate();
+      }
+      if (!firstHasWorker || tasks.size() > 1) {
+        if (!supervised) {
+          start(this::supervise, "mooring-client-supervisor");
+          supervised = true;
+        }
+        backlog.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Makes idle threads exit at once. Tasks still run, also later ones. */
+  void close() {
+    lock.lock();
+    try {
+      closed = true;
+      idle.forEach(worker -> worker.wake.signal());
+      backlog.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Runs a callback, and logs what it throws. */
+  static void runSafely(Runnable callback) {
+    try {
+      callback.run();
+    } catch (Throwable e) {
+      LOG.log(System.Logger.Level.ERROR, "a callback of the application has thrown", e);
+    }
+  }
+
+  private void activate() {
+    Worker worker = idle.pollLast();
+    if (worker == null) {
+      worker = new Worker();
+      worker.thread = start(worker, "mooring-client-callback");
+    }
+    worker.isActive = true;
+    worker.tickOfTask = tick;
+    worker.wake.signal();
+    active.add(worker);
+  }
+
+  private static Thread start(Runnable body, String name) {
+    Thread thread = new Thread(body, name);
+    thread.setDaemon(true);
+    thread.start();
+    return thread;
+  }
+
+  private void supervise() {
+    lock.lock();
+    try {
+      while (awaitBacklog()) {
+        long addedBefore = added;
+        tick++;
+        lock.unlock();
+        LockSupport.parkNanos(TICK_NS);
+        lock.lock();
+        if (taken < addedBefore) {
+          addWorkers();
+        }
+      }
+      supervised = false;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean awaitBacklog() {
+    long remainingNs = KEEP_ALIVE_NS;
+    while (queue.isEmpty() && !closed && remainingNs > 0) {
+      remainingNs = await(backlog, remainingNs);
+    }
+    return !queue.isEmpty();
+  }
+
+  /** Doubles the blocked workers. Where they only compute, more than the cores would not help. */
+  private void addWorkers() {
+    int blocked = (int) active.stream().filter(Worker::isBlocked).count();
+    if (active.size() - blocked < CORES) {
+      int wanted = Math.min(Math.max(1, blocked), queue.size());
+      for (int i = 0; i < wanted && active.size() < MAX_WORKERS; i++) {
+        activate();
+      }
+    }
+  }
+
+  private static long await(Condition condition, long timeoutNs) {
+    try {
+      return condition.awaitNanos(timeoutNs);
+    } catch (InterruptedException e) {
+      return 0; // the thread exits if it has nothing to do
+    }
+  }
+
+  private final class Worker implements Runnable {
+    final Condition wake = lock.newCondition();
+    @Nullable Thread thread;
+    boolean isActive;
+    boolean inTask;
+    long tickOfTask;
+
+    boolean isBlocked() {
+      return inTask
+          && thread != null
+          && !lock.hasQueuedThread(thread)
+          && (tickOfTask < tick || thread.getState() != Thread.State.RUNNABLE);
+    }
+
+    @Override
+    public void run() {
+      for (Runnable task = next(); task != null; task = next()) {
+        runSafely(task);
+        var unused = Thread.interrupted(); // it must not reach the next callback
+      }
+    }
+
+    private @Nullable Runnable next() {
+      lock.lock();
+      try {
+        inTask = false;
+        while (queue.isEmpty()) {
+          active.remove(this);
+          isActive = false;
+          idle.addLast(this);
+          long remainingNs = KEEP_ALIVE_NS;
+          while (!isActive && !closed && remainingNs > 0) {
+            remainingNs = await(wake, remainingNs);
+          }
+          if (!isActive) {
+            idle.remove(this);
+            return null;
+          }
+        }
+        taken++;
+        tickOfTask = tick;
+        inTask = true;
+        return queue.poll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+}

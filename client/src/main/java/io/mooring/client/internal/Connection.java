@@ -1,0 +1,160 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.api.health.HealthCheckRequest;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpClientConnection;
+import io.vertx.grpc.client.GrpcClient;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP/2 connection to a member. On the event loop.
+ *
+ * <p>A paused process or a vanished machine closes nothing, so the connection probes a member that
+ * has been silent. The probe is a health check, since etcd disconnects clients that send pings
+ * often. Silence is counted in ticks of a timer, so that a pause of this JVM is not taken for the
+ * member's.
+ */
+final class Connection {
+
+  private static final int TICKS_PER_FAILOVER = 4;
+  private static final int TICKS_TO_PROBE_BUSY = 2;
+  private static final int TICKS_TO_PROBE_IDLE = 10;
+
+  /** Far above the window of a stream, so that a paused one holds up no other. */
+  private static final int WINDOW_BYTES = 64 << 20;
+
+  /** A client has 2^30 stream ids. */
+  private static final int MAX_EXCHANGES = 1 << 29;
+
+  final Endpoint endpoint;
+  final GrpcClient grpc;
+
+  /** When the member last answered a call that needs a leader. */
+  long servedNs;
+
+  private final Loop loop;
+  private final long tickNs;
+  private final HttpClientConnection http;
+  private final Set<Exchange<?, ?>> exchanges = new LinkedHashSet<>();
+  private final Promise<Throwable> retired = Promise.promise();
+  private final Promise<Void> closed = Promise.promise();
+  private @Nullable Throwable lastError;
+  private Runnable cancelTick;
+  private int started;
+  private int silentTicks;
+  private int probeTicks = -1;
+
+  Connection(Loop loop, Settings settings, Endpoint endpoint, HttpClientConnection http) {
+    this.loop = loop;
+    this.endpoint = endpoint;
+    this.http = http;
+    tickNs = settings.failoverNs / TICKS_PER_FAILOVER;
+    servedNs = System.nanoTime();
+    grpc = VertxInternals.grpc(loop.vertx, http, settings.maxResponseBytes);
+    cancelTick = loop.schedule(tickNs, this::tick);
+    http.setWindowSize(WINDOW_BYTES);
+    http.exceptionHandler(error -> lastError = error);
+    http.goAwayHandler(goAway -> retire(new IOException("the member is closing the connection")));
+    VertxInternals.instrument(
+        http,
+        () -> {
+          silentTicks = 0;
+          probeTicks = -1;
+        },
+        () -> loop.execute(() -> abort(closeCause())));
+  }
+
+  /** Completes with the cause when the connection takes no more calls. */
+  Future<Throwable> retired() {
+    return retired.future();
+  }
+
+  Future<Void> closed() {
+    return closed.future();
+  }
+
+  /** Why the connection has closed, as far as it is known. */
+  Throwable closeCause() {
+    return lastError == null ? new IOException("the connection was closed") : lastError;
+  }
+
+  /**
+   * Begins an exchange. The observer may be called before this returns.
+   *
+   * @param request the only one; null for a stream of requests
+   * @param token empty for none
+   */
+  <Q extends MessageLite, R extends MessageLite> Exchange<Q, R> start(
+      Rpc<Q, R> rpc, @Nullable Q request, String token, Exchange.Observer<R> observer) {
+    Exchange<Q, R> exchange = new Exchange<>(this, rpc, observer);
+    exchanges.add(exchange);
+    if (closed().isComplete()) {
+      exchange.abort(closeCause());
+      return exchange;
+    }
+    exchange.open(request, token);
+    if (++started == MAX_EXCHANGES) {
+      loop.execute(() -> retire(new IOException("the connection has used up its stream ids")));
+    }
+    return exchange;
+  }
+
+  void onEnded(Exchange<?, ?> exchange) {
+    exchanges.remove(exchange);
+    if (exchanges.isEmpty() && retired().isComplete()) {
+      loop.execute(() -> abort(retired().result()));
+    }
+  }
+
+  /** Takes no more calls, and closes when those under way have ended. */
+  void retire(Throwable cause) {
+    if (retired.tryComplete(cause)) {
+      abortEach(cause, Exchange.Leaves.WHEN_RETIRED);
+      if (exchanges.isEmpty()) {
+        abort(cause);
+      }
+    }
+  }
+
+  /** Closes the connection, and fails all its exchanges. */
+  void abort(Throwable cause) {
+    if (closed.tryComplete()) {
+      cancelTick.run();
+      retired.tryComplete(cause);
+      abortEach(cause, Exchange.Leaves.WHEN_CLOSED);
+      VertxInternals.abort(http);
+    }
+  }
+
+  private void abortEach(Throwable cause, Exchange.Leaves occasion) {
+    for (Exchange<?, ?> exchange : List.copyOf(exchanges)) {
+      if (exchange.leaves().compareTo(occasion) <= 0) {
+        exchange.abort(cause);
+      }
+    }
+  }
+
+  private void tick() {
+    cancelTick = loop.schedule(tickNs, this::tick);
+    silentTicks++;
+    if (probeTicks >= 0) {
+      if (++probeTicks >= TICKS_PER_FAILOVER) {
+        Throwable cause = new TimeoutException("the member has stopped answering");
+        retire(cause);
+        abortEach(cause, Exchange.Leaves.WHEN_SILENT);
+      }
+    } else if (silentTicks >= TICKS_TO_PROBE_BUSY
+        && !exchanges.isEmpty()
+        && (silentTicks >= TICKS_TO_PROBE_IDLE || exchanges.stream().anyMatch(Exchange::isUnary))) {
+      probeTicks = 0;
+      start(Rpc.HEALTH, HealthCheckRequest.getDefaultInstance(), "", Exchange.ignoring());
+    }
+  }
+}

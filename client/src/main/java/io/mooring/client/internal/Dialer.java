@@ -1,0 +1,186 @@
+package io.mooring.client.internal;
+
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.Http2Settings;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientConnection;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpConnectOptions;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.net.SocketAddress;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens connections. It resolves names with the JDK, each time anew, and tries every address. On
+ * the event loop.
+ */
+final class Dialer {
+
+  /** The handshakes of a cold JVM are slow, and other members are tried meanwhile. */
+  private static final int HANDSHAKE_FAILOVERS = 4;
+
+  private static final int STREAM_WINDOW_BYTES = 1 << 20;
+
+  private final Loop loop;
+  private final Settings settings;
+  private final @Nullable TlsEngines tls;
+  private final Map<Boolean, HttpClientAgent> agents = new HashMap<>();
+  private final Map<Endpoint, Future<List<SocketAddress>>> lookups = new HashMap<>();
+  private final Set<Connection> open = new HashSet<>();
+  private boolean closed;
+
+  Dialer(Loop loop, Settings settings) {
+    this.loop = loop;
+    this.settings = settings;
+    this.tls = settings.tls == null ? null : new TlsEngines(loop.vertx, settings.tls);
+  }
+
+  /** Connects. The future fails with the cause at the preferred address. */
+  Future<Connection> dial(Endpoint endpoint) {
+    if (endpoint.secure() && tls == null) {
+      return Future.failedFuture(new IOException("the client is not set up for TLS"));
+    }
+    return within(prepare(endpoint), "no answer from the name resolver")
+        .compose(addresses -> dial(endpoint, addresses));
+  }
+
+  /** Closes every connection. */
+  void close() {
+    closed = true;
+    List.copyOf(open).forEach(connection -> connection.abort(new IOException("client closed")));
+    agents.values().forEach(HttpClientAgent::close);
+  }
+
+  /** Does what blocks: on one thread for each endpoint, so that a silent lookup delays no other. */
+  private Future<List<SocketAddress>> prepare(Endpoint endpoint) {
+    if (!endpoint.secure() && (endpoint.socketPath() != null || endpoint.literal() != null)) {
+      try {
+        return Future.succeededFuture(addresses(endpoint));
+      } catch (UnknownHostException e) {
+        return Future.failedFuture(e);
+      }
+    }
+    Future<List<SocketAddress>> running = lookups.get(endpoint);
+    if (running != null) {
+      return running;
+    }
+    Promise<List<SocketAddress>> lookup = Promise.promise();
+    lookups.put(endpoint, lookup.future());
+    lookup.future().onComplete(done -> lookups.remove(endpoint));
+    Runnable blocking =
+        () -> {
+          try {
+            if (endpoint.secure() && tls != null) {
+              tls.reload();
+            }
+            List<SocketAddress> addresses = addresses(endpoint);
+            loop.execute(() -> lookup.complete(addresses));
+          } catch (UnknownHostException | RuntimeException e) {
+            loop.execute(() -> lookup.fail(e));
+          }
+        };
+    Thread thread = new Thread(blocking, "mooring-client-dialer");
+    thread.setDaemon(true);
+    thread.start();
+    return lookup.future();
+  }
+
+  private List<SocketAddress> addresses(Endpoint endpoint) throws UnknownHostException {
+    if (endpoint.socketPath() != null) {
+      return List.of(SocketAddress.domainSocketAddress(endpoint.socketPath()));
+    }
+    InetAddress literal = endpoint.literal();
+    return (literal == null ? settings.resolver.addresses(endpoint.host()) : List.of(literal))
+        .stream()
+            .map(ip -> SocketAddress.inetSocketAddress(new InetSocketAddress(ip, endpoint.port())))
+            .toList();
+  }
+
+  private Future<Connection> dial(Endpoint endpoint, List<SocketAddress> addresses) {
+    Future<Connection> first = dial(endpoint, addresses.get(0));
+    return addresses.size() == 1
+        ? first
+        : first.recover(
+            cause ->
+                dial(endpoint, addresses.subList(1, addresses.size())).recover(later -> first));
+  }
+
+  private Future<Connection> dial(Endpoint endpoint, SocketAddress address) {
+    if (closed) {
+      return Future.failedFuture(new IOException("client closed"));
+    }
+    // Certificates name a host without the dot of an absolute name.
+    String host = endpoint.host().replaceFirst("\\.$", "");
+    Future<HttpClientConnection> connecting =
+        agents
+            .computeIfAbsent(endpoint.secure(), this::newAgent)
+            .connect(
+                new HttpConnectOptions()
+                    .setServer(address)
+                    .setHost(host.contains(":") ? "[" + host + "]" : host)
+                    .setPort(endpoint.port()));
+    return within(connecting, "no answer to the handshake")
+        .compose(http -> adopt(endpoint, host, http))
+        .onFailure(cause -> connecting.onSuccess(HttpClientConnection::close));
+  }
+
+  private Future<Connection> adopt(Endpoint endpoint, String host, HttpClientConnection http) {
+    if (closed || http.protocolVersion() != HttpVersion.HTTP_2) {
+      return Future.failedFuture(new IOException(closed ? "client closed" : "no HTTP/2 there"));
+    }
+    try {
+      if (endpoint.secure() && tls != null) {
+        tls.verifyIrregularName(host, http.sslSession());
+      }
+    } catch (SSLPeerUnverifiedException e) {
+      return Future.failedFuture(e);
+    }
+    Connection connection = new Connection(loop, settings, endpoint, http);
+    open.add(connection);
+    connection.closed().onComplete(done -> open.remove(connection));
+    return Future.succeededFuture(connection);
+  }
+
+  /** Limits a step of connecting. */
+  <T> Future<T> within(Future<T> step, String otherwise) {
+    if (step.isComplete()) {
+      return step;
+    }
+    Promise<T> limited = Promise.promise();
+    Runnable cancel =
+        loop.schedule(
+            HANDSHAKE_FAILOVERS * settings.failoverNs,
+            () -> limited.tryFail(new TimeoutException(otherwise)));
+    step.onComplete(done -> cancel.run())
+        .onSuccess(limited::tryComplete)
+        .onFailure(limited::tryFail);
+    return limited.future();
+  }
+
+  private HttpClientAgent newAgent(boolean secure) {
+    long failoverMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(settings.failoverNs));
+    HttpClientOptions options =
+        new HttpClientOptions()
+            .setProtocolVersion(HttpVersion.HTTP_2)
+            .setHttp2ClearTextUpgrade(false)
+            .setInitialSettings(new Http2Settings().setInitialWindowSize(STREAM_WINDOW_BYTES))
+            .setConnectTimeout((int) Math.min(Integer.MAX_VALUE, failoverMs));
+    if (secure && tls != null) {
+      options.setSsl(true).setUseAlpn(true).setSslEngineOptions(tls.options());
+    }
+    return loop.vertx.createHttpClient(options);
+  }
+}

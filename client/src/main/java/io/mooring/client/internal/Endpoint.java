@@ -1,0 +1,73 @@
+package io.mooring.client.internal;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a member listens. Not parsed by {@link java.net.URI}, which finds no host in names such as
+ * {@code kv_1}.
+ *
+ * @param host a name, or an IP address without brackets; {@code localhost} for a Unix socket
+ * @param socketPath null unless it is a Unix socket
+ */
+public record Endpoint(boolean secure, String host, int port, @Nullable String socketPath) {
+
+  private static final int DEFAULT_PORT = 2379;
+  private static final int MAX_PORT = 65_535;
+  private static final Pattern UNIX = Pattern.compile("(?i)unix(s?):(?://)?(\\P{Cntrl}+)");
+  private static final Pattern TCP =
+      Pattern.compile("(?i)(?:http(s?)://)?(?:([\\w.-]+)|\\[([\\w:.%-]+)])(?::(\\d{1,5}))?/?");
+
+  /**
+   * Parses an endpoint.
+   *
+   * @param secure whether one without a scheme uses TLS
+   * @throws IllegalArgumentException if the text is none
+   */
+  public static Endpoint parse(String text, boolean secure) {
+    Matcher unix = UNIX.matcher(text);
+    if (unix.matches() && !unix.group(2).equals("//")) {
+      return new Endpoint(!unix.group(1).isEmpty(), "localhost", DEFAULT_PORT, unix.group(2));
+    }
+    Matcher tcp = TCP.matcher(text);
+    if (tcp.matches()) {
+      int port = tcp.group(4) == null ? DEFAULT_PORT : Integer.parseInt(tcp.group(4));
+      String host = tcp.group(2) == null ? tcp.group(3) : tcp.group(2).toLowerCase(Locale.ROOT);
+      if (port > 0 && port <= MAX_PORT) {
+        return new Endpoint(
+            tcp.group(1) == null ? secure : !tcp.group(1).isEmpty(), host, port, null);
+      }
+    }
+    // What stands before an @ may be a password.
+    String shown = text.replaceAll("[^/]*@", "...@").replaceAll("\\p{Cntrl}", "?");
+    throw new IllegalArgumentException(
+        "the endpoint \""
+            + shown
+            + "\" must be host:port, http://host:port, https://host:port or unix:///path");
+  }
+
+  /** Returns the address if the host is one, and null for a name. */
+  @Nullable InetAddress literal() {
+    // An address with a zone names an interface, which only the JDK looks up.
+    return host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
+  }
+
+  /** Whether it means another place on each machine. */
+  boolean isLocal() {
+    InetAddress literal = literal();
+    return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();
+  }
+
+  @Override
+  public String toString() {
+    if (socketPath != null) {
+      return (secure ? "unixs://" : "unix://") + socketPath;
+    }
+    String name = host.contains(":") ? "[" + host + "]" : host;
+    return (secure ? "https://" : "http://") + name + ":" + port;
+  }
+}

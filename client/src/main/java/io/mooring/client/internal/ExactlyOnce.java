@@ -1,0 +1,297 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.Compare;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.ResponseOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes any write safe to repeat, with plain transactions. On the event loop.
+ *
+ * <p>Each write in flight owns a <em>slot</em>, a key on the lease of the client's session:
+ *
+ * <pre>
+ *   if   the slot's mod revision is the last one seen
+ *   then the write, and a put of the write's number into the slot
+ *   else a get of the slot
+ * </pre>
+ *
+ * Of all copies of this request only one can succeed. When the else branch shows the write's
+ * number, an earlier copy was applied, at the slot's mod revision. To give up, the slot alone is
+ * advanced under the same comparison, after which no copy can succeed. When the lease ends, the
+ * slot and its evidence are gone, but no copy can succeed either, since it puts on that lease.
+ */
+public final class ExactlyOnce {
+
+  private static final String THEN = " then";
+  private static final String ELSE = " else";
+  private static final String ABANDONED = " abandoned";
+
+  private static final class Slot {
+    final KeptLease lease;
+    final ByteString key;
+    long modRevision;
+
+    Slot(KeptLease lease, ByteString key) {
+      this.lease = lease;
+      this.key = key;
+    }
+  }
+
+  private final Transport transport;
+  private final LeaseKeeper keeper;
+  private final ArrayDeque<Slot> free = new ArrayDeque<>();
+  private long slots;
+  private long writes;
+
+  public ExactlyOnce(Transport transport, LeaseKeeper keeper) {
+    this.transport = transport;
+    this.keeper = keeper;
+  }
+
+  /**
+   * Executes a write. Any thread.
+   *
+   * @param mapper makes the result of the response and its revision
+   */
+  public <T> CompletableFuture<T> execute(
+      RequestOp op, long timeoutNs, BiFunction<ResponseOp, Long, T> mapper) {
+    if (!transport.acquire()) {
+      return CompletableFuture.failedFuture(transport.overloaded());
+    }
+    Write<T> write = new Write<>(op, System.nanoTime() + timeoutNs, mapper);
+    if (!transport.loop.execute(write::begin)) {
+      write.fail(Transport.closedError());
+    }
+    return write.published;
+  }
+
+  private Slot take(KeptLease lease) {
+    for (Slot slot = free.poll(); slot != null; slot = free.poll()) {
+      if (slot.lease == lease) {
+        return slot;
+      }
+    }
+    String name = Long.toHexString(lease.id()) + "/" + slots++;
+    return new Slot(lease, transport.settings.slotPrefix.concat(ByteString.copyFromUtf8(name)));
+  }
+
+  private void release(Slot slot, long modRevision) {
+    slot.modRevision = modRevision;
+    free.push(slot);
+  }
+
+  private static RequestOp mark(Slot slot, String value) {
+    return RequestOp.newBuilder()
+        .setRequestPut(
+            PutRequest.newBuilder()
+                .setKey(slot.key)
+                .setValue(ByteString.copyFromUtf8(value))
+                .setLease(slot.lease.id()))
+        .build();
+  }
+
+  private Call<?, ?, TxnResponse> guarded(Slot slot, RequestOp... success) {
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(slot.key)
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setModRevision(slot.modRevision))
+            .addFailure(
+                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(slot.key)));
+    for (RequestOp op : success) {
+      txn.addSuccess(op);
+    }
+    return Call.of(Rpc.GUARDED_TXN, txn.build()).resendAfter(transport.settings.failoverNs);
+  }
+
+  private final class Write<T> {
+    final RequestOp op;
+    final long deadlineNs;
+    final BiFunction<ResponseOp, Long, T> mapper;
+    final CompletableFuture<T> result = new CompletableFuture<>();
+    final CompletableFuture<T> published = transport.publish(result);
+    String number = "";
+    boolean mayBeApplied;
+
+    Write(RequestOp op, long deadlineNs, BiFunction<ResponseOp, Long, T> mapper) {
+      this.op = op;
+      this.deadlineNs = deadlineNs;
+      this.mapper = mapper;
+      var unused = result.whenComplete((value, error) -> transport.release());
+    }
+
+    void begin() {
+      long remainingNs = deadlineNs - System.nanoTime();
+      if (remainingNs <= 0 || published.isCancelled()) {
+        fail(transport.unreachable("the write has timed out: "));
+        return;
+      }
+      CompletableFuture<KeptLease> session = keeper.sharedNow();
+      Runnable cancel =
+          session.isDone()
+              ? () -> {}
+              : transport.loop.schedule(
+                  remainingNs, () -> fail(transport.unreachable("no session in time: ")));
+      var unused =
+          session.whenComplete(
+              (lease, error) -> {
+                cancel.run();
+                if (result.isDone()) {
+                  return;
+                }
+                if (error == null) {
+                  send(take(lease));
+                } else if (Failure.isTransient(error) && !transport.settings.failFast) {
+                  transport.loop.schedule(Backoff.delayNs(1), this::begin);
+                } else {
+                  fail(Transport.unwrap(error));
+                }
+              });
+    }
+
+    private void send(Slot slot) {
+      number = Long.toString(++writes);
+      Call<?, ?, TxnResponse> call;
+      if (op.hasRequestTxn()) {
+        // The slot records the branch, which history could not tell after a compaction.
+        TxnRequest.Builder marked =
+            op.getRequestTxn().toBuilder()
+                .addSuccess(mark(slot, number + THEN))
+                .addFailure(mark(slot, number + ELSE));
+        call = guarded(slot, RequestOp.newBuilder().setRequestTxn(marked).build());
+      } else {
+        call = guarded(slot, op, mark(slot, number + THEN));
+      }
+      var unused =
+          transport
+              .send(call.until(deadlineNs))
+              .whenComplete(
+                  (response, error) -> {
+                    mayBeApplied = call.mayBeApplied();
+                    if (error != null) {
+                      onFailed(slot, Objects.requireNonNull(call.error()));
+                    } else if (response.getSucceeded()) {
+                      release(slot, response.getHeader().getRevision());
+                      succeed(response.getResponses(0), response.getHeader().getRevision());
+                    } else {
+                      inspect(slot, response, null);
+                    }
+                  });
+    }
+
+    private void onFailed(Slot slot, MooringException error) {
+      // The missing lease may be the write's or the slot's. Advancing the slot tells which.
+      boolean leaseMissing = StatusException.is(error, EtcdError.LEASE_NOT_FOUND);
+      if (!mayBeApplied && !leaseMissing) {
+        release(slot, slot.modRevision);
+        fail(error);
+        return;
+      }
+      Call<?, ?, TxnResponse> fence = guarded(slot, mark(slot, number + ABANDONED));
+      if (deadlineNs - System.nanoTime() > 0) {
+        fence.until(deadlineNs);
+      } else {
+        fail(error); // the fence still keeps a late copy from being applied
+      }
+      var unused =
+          transport
+              .send(fence)
+              .whenComplete(
+                  (response, failure) -> {
+                    if (StatusException.is(failure, EtcdError.LEASE_NOT_FOUND)) {
+                      slot.lease.onGone();
+                      onSlotLost();
+                    } else if (failure != null) {
+                      fail(error);
+                    } else if (response.getSucceeded()) {
+                      release(slot, response.getHeader().getRevision());
+                      mayBeApplied = false;
+                      fail(error);
+                    } else {
+                      inspect(slot, response, error);
+                    }
+                  });
+    }
+
+    /** The slot has changed: by a copy of the write or of its fence, or by a stranger. */
+    private void inspect(Slot slot, TxnResponse response, @Nullable MooringException refusal) {
+      RangeResponse read = response.getResponses(0).getResponseRange();
+      KeyValue found = read.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : read.getKvs(0);
+      String value = found.getValue().toStringUtf8();
+      if (value.equals(number + THEN) || value.equals(number + ELSE)) {
+        release(slot, found.getModRevision());
+        recover(value.endsWith(THEN), found.getModRevision());
+      } else if (refusal != null && value.equals(number + ABANDONED)) {
+        release(slot, found.getModRevision());
+        mayBeApplied = false;
+        fail(refusal);
+      } else {
+        onSlotLost();
+      }
+    }
+
+    private void onSlotLost() {
+      if (mayBeApplied) {
+        fail(new MooringException(Reason.SESSION_LOST, "its record ended with the session"));
+      } else if (!result.isDone()) {
+        transport.loop.execute(this::begin);
+      }
+    }
+
+    private void recover(boolean succeeded, long revision) {
+      if (result.isDone()) {
+        return;
+      }
+      var unused =
+          new Replay(transport, revision, deadlineNs)
+              .response(op, succeeded)
+              .whenComplete(
+                  (response, error) -> {
+                    if (error == null) {
+                      succeed(response, revision);
+                      return;
+                    }
+                    Throwable cause = Transport.unwrap(error);
+                    result.completeExceptionally(
+                        new MooringException(
+                            Reason.OUTCOME_UNKNOWN,
+                            "the write was applied at revision "
+                                + revision
+                                + ", but its result is lost: "
+                                + cause.getMessage(),
+                            cause));
+                  });
+    }
+
+    private void succeed(ResponseOp response, long revision) {
+      result.complete(mapper.apply(response, revision));
+    }
+
+    void fail(Throwable error) {
+      result.completeExceptionally(
+          mayBeApplied
+              ? new MooringException(
+                  Reason.OUTCOME_UNKNOWN,
+                  "the write may or may not have been applied: " + error.getMessage(),
+                  error)
+              : error);
+    }
+  }
+}

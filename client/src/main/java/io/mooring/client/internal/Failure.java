@@ -1,0 +1,181 @@
+package io.mooring.client.internal;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import io.netty.channel.ConnectTimeoutException;
+import io.vertx.core.http.HttpClosedException;
+import io.vertx.grpc.common.GrpcError;
+import io.vertx.grpc.common.GrpcErrorException;
+import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.grpc.common.MessageSizeOverflowException;
+import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
+
+/**
+ * What a failed attempt means. Whatever is not known to precede the proposal counts as possibly
+ * applied.
+ *
+ * @param reason what the caller is told if this is the last attempt of a read
+ * @param mayBeApplied whether a write may have taken effect all the same
+ */
+record Failure(
+    Endpoint endpoint, Throwable cause, Remedy remedy, Reason reason, boolean mayBeApplied) {
+
+  enum Remedy {
+    NONE,
+    RETRY,
+    OTHER_MEMBER,
+    NEW_TOKEN
+  }
+
+  private static final Map<String, EtcdError> BY_TEXT =
+      Arrays.stream(EtcdError.values())
+          .collect(Collectors.toMap(EtcdError::text, Function.identity(), (first, same) -> first));
+
+  private record Verdict(Remedy remedy, Reason reason, boolean mayBeApplied) {
+    static Verdict refused(Reason reason) {
+      return new Verdict(Remedy.NONE, reason, false);
+    }
+
+    static Verdict notApplied(Remedy remedy) {
+      return new Verdict(remedy, Reason.UNAVAILABLE, false);
+    }
+
+    static Verdict unknown(Remedy remedy) {
+      return new Verdict(remedy, Reason.UNAVAILABLE, true);
+    }
+  }
+
+  static Failure of(Endpoint endpoint, Throwable cause, boolean sent) {
+    Verdict verdict = sent ? judge(cause) : Verdict.notApplied(Remedy.RETRY);
+    return new Failure(endpoint, cause, verdict.remedy, verdict.reason, verdict.mayBeApplied);
+  }
+
+  private static Verdict judge(Throwable cause) {
+    if (cause instanceof StatusException status) {
+      EtcdError known = BY_TEXT.get(status.text());
+      return known == null ? judge(status.code(), status.text()) : judge(known);
+    }
+    if (cause instanceof MessageSizeOverflowException) {
+      return new Verdict(Remedy.NONE, Reason.LIMIT_EXCEEDED, true);
+    }
+    // The error stands for HTTP/2's REFUSED_STREAM alone, which guarantees that nothing was done.
+    if (cause instanceof GrpcErrorException reset && reset.error() == GrpcError.UNAVAILABLE) {
+      return Verdict.notApplied(Remedy.OTHER_MEMBER);
+    }
+    return Verdict.unknown(Remedy.RETRY);
+  }
+
+  private static Verdict judge(EtcdError error) {
+    return switch (error) {
+      case NO_LEADER, LEARNER_UNSUPPORTED, NOT_CAPABLE -> Verdict.notApplied(Remedy.OTHER_MEMBER);
+      case TOO_MANY_REQUESTS, PROPOSAL_DROPPED, NOT_PRIMARY_LESSOR, UNHEALTHY_CLUSTER ->
+          Verdict.notApplied(Remedy.RETRY);
+      case INVALID_TOKEN, OLD_AUTH_REVISION, USER_EMPTY ->
+          new Verdict(Remedy.NEW_TOKEN, Reason.UNAUTHENTICATED, false);
+      case LEADER_CHANGED, TIMEOUT_LEADER_FAIL, TRANSFER_TIMEOUT -> Verdict.unknown(Remedy.RETRY);
+      case AUTH_FAILED, NO_PASSWORD_USER -> Verdict.refused(Reason.UNAUTHENTICATED);
+      case COMPACTED -> Verdict.refused(Reason.COMPACTED);
+      case NO_SPACE -> Verdict.refused(Reason.NO_SPACE);
+      case KEY_NOT_FOUND,
+          USER_NOT_FOUND,
+          ROLE_NOT_FOUND,
+          ROLE_NOT_GRANTED,
+          PERMISSION_NOT_GRANTED ->
+          Verdict.refused(Reason.NOT_FOUND);
+      case LEASE_EXISTS, USER_EXISTS, ROLE_EXISTS, MEMBER_EXISTS, PEER_URL_EXISTS ->
+          Verdict.refused(Reason.ALREADY_EXISTS);
+      case PASSWORD_TOO_LONG -> Verdict.refused(Reason.INVALID_REQUEST);
+      case NOT_ENOUGH_STARTED, VERIFY_ONLY, CORRUPT_CLUSTER -> Verdict.refused(Reason.REFUSED);
+      default -> judge(error.code().number(), error.text());
+    };
+  }
+
+  private static Verdict judge(int code, String text) {
+    GrpcStatus status = GrpcStatus.valueOf(code);
+    return switch (status == null ? GrpcStatus.UNKNOWN : status) {
+      case INVALID_ARGUMENT, OUT_OF_RANGE -> Verdict.refused(Reason.INVALID_REQUEST);
+      case NOT_FOUND -> Verdict.refused(Reason.NOT_FOUND);
+      case ALREADY_EXISTS -> Verdict.refused(Reason.ALREADY_EXISTS);
+      case PERMISSION_DENIED -> Verdict.refused(Reason.PERMISSION_DENIED);
+      case UNAUTHENTICATED -> Verdict.refused(Reason.UNAUTHENTICATED);
+      case FAILED_PRECONDITION, UNIMPLEMENTED -> Verdict.refused(Reason.REFUSED);
+      case RESOURCE_EXHAUSTED -> exhausted(text);
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> Verdict.unknown(Remedy.OTHER_MEMBER);
+      default ->
+          // etcd passes on the errors of Go's contexts when a member stops.
+          text.isEmpty() || text.contains("context ")
+              ? Verdict.unknown(Remedy.RETRY)
+              : new Verdict(Remedy.NONE, Reason.REFUSED, true);
+    };
+  }
+
+  private static Verdict exhausted(String text) {
+    if (text.startsWith("grpc: received message")) {
+      return Verdict.refused(Reason.INVALID_REQUEST);
+    }
+    if (text.startsWith("mooring: too little space")) {
+      return Verdict.refused(Reason.NO_SPACE);
+    }
+    if (text.startsWith("mooring: too many large requests")) {
+      return Verdict.notApplied(Remedy.RETRY);
+    }
+    return text.startsWith("mooring: too many")
+        ? Verdict.unknown(Remedy.RETRY)
+        : new Verdict(Remedy.NONE, Reason.REFUSED, true);
+  }
+
+  /** Whether a call has failed for want of an answer, rather than by a refusal. */
+  static boolean isTransient(Throwable error) {
+    return Transport.unwrap(error) instanceof MooringException failure
+        && (failure.reason() == Reason.UNAVAILABLE || failure.reason() == Reason.OUTCOME_UNKNOWN);
+  }
+
+  MooringException exception() {
+    return new MooringException(reason, toString(), cause);
+  }
+
+  /** Names the member and the cause, for an operator. */
+  @Override
+  public String toString() {
+    return endpoint + ": " + describe(cause, endpoint.secure()).replaceAll("\\p{Cntrl}", "?");
+  }
+
+  private static String describe(Throwable cause, boolean secure) {
+    Throwable root = cause;
+    boolean tls = cause instanceof SSLException;
+    while (root.getCause() != null) {
+      root = root.getCause();
+      tls |= root instanceof SSLException;
+    }
+    String text = root.getMessage() == null ? root.getClass().getSimpleName() : root.getMessage();
+    if (root instanceof UnknownHostException) {
+      return "cannot resolve " + text;
+    }
+    if (root instanceof ConnectTimeoutException) {
+      return "connection timed out";
+    }
+    if (root instanceof MessageSizeOverflowException overflow) {
+      return "the response has " + overflow.messageSize() + " bytes, above maxResponseBytes";
+    }
+    if (text.startsWith("not an SSL/TLS record")) {
+      return "TLS failed: the port speaks plaintext";
+    }
+    if (tls) {
+      return "TLS failed: " + text;
+    }
+    if (text.contains("Connection refused")) {
+      return "connection refused";
+    }
+    if (root instanceof HttpClosedException || root instanceof ClosedChannelException) {
+      return "the connection was closed";
+    }
+    return !secure && text.contains("SETTINGS") ? "no HTTP/2 there; the port may need TLS" : text;
+  }
+}

@@ -1,0 +1,270 @@
+package io.mooring.client.internal;
+
+import io.mooring.client.Session.State;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lease of a session. The cluster counts a TTL from when a renewal arrives, and this class from
+ * before it was sent, so it gives the lease up first. Public methods are for any thread, the others
+ * for the event loop.
+ */
+public final class KeptLease {
+
+  /** The loss is reported earlier by this share of the TTL, for late timers and drifting clocks. */
+  private static final int MARGIN_DIVISOR = 50;
+
+  private static final int MAX_UNHEARD_STATES = 16;
+
+  private final LeaseKeeper keeper;
+  private final Transport transport;
+  private final long id;
+  private final long ttlSeconds;
+  private final long periodNs;
+  private final long patienceNs;
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<State> ended = new CompletableFuture<>();
+  private final CompletableFuture<Void> revoked = new CompletableFuture<>();
+
+  /** Guards the state and its time, so that no thread sees a lost session come back. */
+  private final Lock lock = new ReentrantLock();
+
+  private State state = State.ACTIVE;
+
+  /** When the last acknowledged renewal was sent. */
+  private long renewedNs;
+
+  private Runnable cancelTimer = () -> {};
+  private @Nullable Call<?, ?, ?> renewal;
+  private long retryNs;
+  private int failures;
+  private boolean finished;
+
+  KeptLease(LeaseKeeper keeper, long id, long ttlSeconds, long sentNs) {
+    this.keeper = keeper;
+    this.transport = keeper.transport;
+    this.id = id;
+    this.ttlSeconds = ttlSeconds;
+    renewedNs = sentNs;
+    retryNs = sentNs;
+    periodNs = renewalPeriodNs(ttlSeconds);
+    patienceNs = Math.min(transport.settings.failoverNs, periodNs / 2);
+  }
+
+  static long renewalPeriodNs(long ttlSeconds) {
+    return TimeUnit.SECONDS.toNanos(ttlSeconds) / 3;
+  }
+
+  public long id() {
+    return id;
+  }
+
+  public long ttlSeconds() {
+    return ttlSeconds;
+  }
+
+  /** Returns the state by the clock, which may be ahead of the timers. */
+  public State state() {
+    lock.lock();
+    try {
+      long nowNs = System.nanoTime();
+      if (nowNs - lossNs() >= 0) {
+        change(State.LOST);
+      } else if (nowNs - overdueNs() >= 0) {
+        change(State.SUSPENDED);
+      }
+      return state;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long overdueNs() {
+    return renewedNs + periodNs + patienceNs;
+  }
+
+  private long lossNs() {
+    return renewedNs + 3 * periodNs - 3 * periodNs / MARGIN_DIVISOR;
+  }
+
+  private void change(State to) {
+    lock.lock();
+    try {
+      if (state != to && !state.isFinal()) {
+        state = to;
+        listeners.forEach(listener -> listener.offer(to));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public void addListener(Consumer<State> consumer) {
+    lock.lock();
+    try {
+      State current = state();
+      Listener listener = new Listener(consumer);
+      listeners.add(listener);
+      listener.offer(current);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public void removeListener(Consumer<State> consumer) {
+    listeners.removeIf(listener -> listener.consumer.equals(consumer));
+  }
+
+  public CompletableFuture<State> ended() {
+    return transport.publish(ended);
+  }
+
+  /** Ends the session. The future completes when the first attempt to revoke has ended. */
+  public CompletableFuture<Void> close() {
+    state();
+    change(State.CLOSED);
+    if (!transport.loop.execute(this::step)) {
+      revoked.complete(null);
+    }
+    return transport.publish(revoked);
+  }
+
+  void closeNow() {
+    state();
+    change(State.CLOSED);
+    step();
+  }
+
+  /** The cluster has said that the lease does not exist. */
+  void onGone() {
+    change(State.LOST);
+    step();
+  }
+
+  /** Does what is due, and sets the timer for what comes next. */
+  void step() {
+    cancelTimer.run();
+    State current = state();
+    if (current.isFinal()) {
+      finish(current);
+      return;
+    }
+    long nowNs = System.nanoTime();
+    long renewInNs = Math.max(renewedNs + periodNs - nowNs, retryNs - nowNs);
+    long delayNs = (current == State.ACTIVE ? overdueNs() : lossNs()) - nowNs;
+    if (renewal == null && renewInNs > 0) {
+      delayNs = Math.min(delayNs, renewInNs);
+    }
+    cancelTimer = transport.loop.schedule(delayNs, this::step);
+    if (renewal == null && renewInNs <= 0) {
+      renew(nowNs);
+    }
+  }
+
+  private void renew(long sentNs) {
+    var call = LeaseKeeper.renewal(id).until(lossNs()).resendAfter(patienceNs);
+    call.maxBackoffNs = patienceNs / 2;
+    renewal = call;
+    var unused =
+        transport
+            .send(call)
+            .whenComplete(
+                (response, error) -> {
+                  renewal = null;
+                  if (error != null) {
+                    retryNs = System.nanoTime() + Math.min(patienceNs, Backoff.delayNs(++failures));
+                  } else if (response.getTTL() <= 0) {
+                    change(State.LOST);
+                  } else {
+                    onRenewed(sentNs);
+                  }
+                  step();
+                });
+  }
+
+  private void onRenewed(long sentNs) {
+    failures = 0;
+    lock.lock();
+    try {
+      if (!state().isFinal()) {
+        renewedNs = sentNs;
+        if (System.nanoTime() - overdueNs() < 0) {
+          change(State.ACTIVE);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void finish(State last) {
+    if (finished) {
+      return;
+    }
+    finished = true;
+    keeper.forget(this);
+    if (renewal != null) {
+      renewal.fail(Transport.closedError());
+    }
+    if (last == State.LOST) {
+      transport.stats.sessionsLost.increment();
+    }
+    ended.complete(last);
+    revoke(0);
+  }
+
+  /** A new leader gives every lease its whole TTL again, so a lost one can outlive an outage. */
+  private void revoke(int failed) {
+    var unused =
+        keeper
+            .revokeNow(id)
+            .whenComplete(
+                (nothing, error) -> {
+                  revoked.complete(null);
+                  if (error != null && Failure.isTransient(error) && !transport.isClosing()) {
+                    transport.loop.schedule(Backoff.delayNs(failed + 1), () -> revoke(failed + 1));
+                  }
+                });
+  }
+
+  private final class Listener {
+    final Consumer<State> consumer;
+    final Mailbox mailbox = transport.newMailbox();
+    final ArrayDeque<State> unheard = new ArrayDeque<>(2);
+
+    Listener(Consumer<State> consumer) {
+      this.consumer = consumer;
+    }
+
+    /** With the lock. */
+    void offer(State next) {
+      if (unheard.size() == MAX_UNHEARD_STATES) {
+        unheard.remove();
+        unheard.add(next);
+      } else {
+        unheard.add(next);
+        mailbox.execute(this::tell);
+      }
+    }
+
+    private void tell() {
+      State next;
+      lock.lock();
+      try {
+        next = unheard.remove();
+      } finally {
+        lock.unlock();
+      }
+      if (listeners.contains(this)) {
+        consumer.accept(next);
+      }
+    }
+  }
+}

@@ -1,0 +1,177 @@
+package io.mooring.client.internal;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Grants, renews and revokes leases in ways that may be repeated, and owns the leases of a client's
+ * sessions. Public methods are for any thread, and their futures complete on the event loop.
+ */
+public final class LeaseKeeper {
+
+  /** Lazily, since seeding it is slow. */
+  private static final class Ids {
+    static final SecureRandom RANDOM = new SecureRandom();
+  }
+
+  /** A lease that was granted. */
+  public record Granted(long id, long ttlSeconds) {}
+
+  final Transport transport;
+  private final Set<KeptLease> kept = new HashSet<>();
+  private final Set<CompletableFuture<?>> revoking = new HashSet<>();
+  private @Nullable CompletableFuture<KeptLease> shared;
+
+  public LeaseKeeper(Transport transport) {
+    this.transport = transport;
+    transport.onClose(
+        () -> {
+          List.copyOf(kept).forEach(KeptLease::closeNow);
+          return CompletableFuture.allOf(
+              new ArrayList<>(revoking).toArray(CompletableFuture<?>[]::new));
+        });
+  }
+
+  /** Grants a lease. The client chooses the id, so a repeated request makes no second lease. */
+  public CompletableFuture<Granted> grant(long ttlSeconds) {
+    long id = Ids.RANDOM.nextLong(1, Long.MAX_VALUE);
+    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
+    return onLoop(
+        () -> {
+          // As a read: a lease whose id nobody has learned is no outcome, and expires.
+          var call =
+              new Call<>(
+                      Rpc.LEASE_GRANT.as(Rpc.Kind.READ),
+                      request,
+                      it -> new Granted(id, it.getTTL()))
+                  .resendAfter(transport.settings.failoverNs);
+          return transport
+              .send(call)
+              .exceptionallyCompose(
+                  error ->
+                      StatusException.is(error, EtcdError.LEASE_EXISTS)
+                          ? transport
+                              .send(renewal(id).until(call.deadlineNs))
+                              .thenApply(renewed -> grantedEarlier(id, renewed))
+                          : CompletableFuture.failedFuture(error));
+        });
+  }
+
+  private static Granted grantedEarlier(long id, LeaseKeepAliveResponse renewed) {
+    if (renewed.getTTL() <= 0) {
+      throw new MooringException(Reason.UNAVAILABLE, "the lease expired before it was confirmed");
+    }
+    return new Granted(id, renewed.getTTL());
+  }
+
+  /** One renewal on a stream of its own, so that it is retried like any call. TTL 0: no lease. */
+  public static Call<?, ?, LeaseKeepAliveResponse> renewal(long id) {
+    return Call.of(Rpc.LEASE_KEEP_ALIVE, LeaseKeepAliveRequest.newBuilder().setID(id).build());
+  }
+
+  /** Revokes a lease. It is no error if there is none. */
+  public CompletableFuture<Void> revoke(long id) {
+    return onLoop(() -> revokeNow(id));
+  }
+
+  CompletableFuture<Void> revokeNow(long id) {
+    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
+    CompletableFuture<Void> revoked =
+        transport
+            .send(
+                Call.ignoring(Rpc.LEASE_REVOKE, request).resendAfter(transport.settings.failoverNs))
+            .exceptionallyCompose(
+                error ->
+                    StatusException.is(error, EtcdError.LEASE_NOT_FOUND)
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(error));
+    revoking.add(revoked);
+    var unused = revoked.whenComplete((nothing, error) -> revoking.remove(revoked));
+    return revoked;
+  }
+
+  /** Grants a lease, and renews it until it is lost or closed. */
+  public CompletableFuture<KeptLease> open(long ttlSeconds) {
+    long sentNs = System.nanoTime();
+    return grant(ttlSeconds)
+        .thenComposeAsync(granted -> keep(granted, sentNs), transport.loop::run);
+  }
+
+  private CompletableFuture<KeptLease> keep(Granted granted, long sentNs) {
+    if (transport.isClosing()) {
+      var unused = revokeNow(granted.id);
+      return CompletableFuture.failedFuture(Transport.closedError());
+    }
+    long nowNs = System.nanoTime();
+    if (nowNs - sentNs > KeptLease.renewalPeriodNs(granted.ttlSeconds)) {
+      // The grant has waited for a member, and would give a session that is about to be lost.
+      return transport
+          .send(renewal(granted.id))
+          .thenCompose(
+              renewed ->
+                  renewed.getTTL() > 0
+                          && System.nanoTime() - nowNs
+                              < 3 * KeptLease.renewalPeriodNs(granted.ttlSeconds)
+                      ? CompletableFuture.completedFuture(adopt(granted, nowNs))
+                      : CompletableFuture.failedFuture(
+                          new MooringException(
+                              Reason.UNAVAILABLE, "the cluster answers more slowly than the TTL")));
+    }
+    return CompletableFuture.completedFuture(adopt(granted, sentNs));
+  }
+
+  private KeptLease adopt(Granted granted, long sentNs) {
+    KeptLease lease = new KeptLease(this, granted.id, granted.ttlSeconds, sentNs);
+    kept.add(lease);
+    transport.stats.sessions.set(kept.size());
+    lease.step();
+    if (transport.isClosing()) {
+      lease.closeNow();
+    }
+    return lease;
+  }
+
+  void forget(KeptLease lease) {
+    kept.remove(lease);
+    transport.stats.sessions.set(kept.size());
+  }
+
+  /** Returns the lease of the client's shared session, or a new one if that has ended. */
+  public CompletableFuture<KeptLease> shared() {
+    return onLoop(this::sharedNow);
+  }
+
+  CompletableFuture<KeptLease> sharedNow() {
+    if (shared == null
+        || shared.isCompletedExceptionally()
+        || (shared.isDone() && shared.join().state().isFinal())) {
+      shared = open(transport.settings.sessionTtlSeconds);
+    }
+    return shared;
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> onLoop(
+      Supplier<CompletableFuture<T>> step) {
+    CompletableFuture<CompletableFuture<T>> begun = new CompletableFuture<>();
+    if (!transport.acquire()) {
+      return CompletableFuture.failedFuture(transport.overloaded());
+    }
+    if (!transport.loop.execute(() -> begun.complete(step.get()))) {
+      begun.completeExceptionally(Transport.closedError());
+    }
+    return begun.thenCompose(result -> result).whenComplete((result, error) -> transport.release());
+  }
+}

@@ -1,0 +1,43 @@
+package io.mooring.client.internal;
+
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Runs the calls of one listener in order and one at a time, and logs what they throw. It has no
+ * thread of its own. Its user bounds what waits in it. Any thread.
+ */
+public final class Mailbox implements Executor {
+
+  /** After so many tasks, other callbacks get the thread. */
+  private static final int TASKS_PER_TURN = 64;
+
+  private final Executor threads;
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger unfinished = new AtomicInteger();
+
+  Mailbox(Executor threads) {
+    this.threads = threads;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    tasks.add(task);
+    if (unfinished.getAndIncrement() == 0) {
+      threads.execute(this::drain);
+    }
+  }
+
+  private void drain() {
+    for (int i = 0; i < TASKS_PER_TURN; i++) {
+      CallbackPool.runSafely(Objects.requireNonNull(tasks.poll()));
+      if (unfinished.decrementAndGet() == 0) {
+        return;
+      }
+    }
+    threads.execute(this::drain);
+  }
+}

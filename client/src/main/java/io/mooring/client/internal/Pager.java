@@ -1,0 +1,97 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.client.MooringException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads a range at one revision, in pages of about 2 MiB. Unlike RangeStream this works with every
+ * etcd, and goes on at another member. One page at a time.
+ */
+public final class Pager {
+
+  private static final int PAGE_BYTES = 2 << 20;
+  private static final int FIRST_PAGE_KEYS = 128;
+  private static final int MAX_PAGE_KEYS = 10_000;
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  private final Transport transport;
+  private final boolean ofClient;
+  private RangeRequest request;
+  private long remaining;
+  private long pageKeys = FIRST_PAGE_KEYS;
+
+  /** Creates a pager for the application. */
+  public Pager(Transport transport, RangeRequest request) {
+    this(transport, request, false);
+  }
+
+  /** With {@code ofClient}, it is used on the event loop, and no bound refuses its calls. */
+  Pager(Transport transport, RangeRequest request, boolean ofClient) {
+    this.transport = transport;
+    this.request = request;
+    this.ofClient = ofClient;
+    remaining = request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit();
+  }
+
+  /** Returns the request if it can be read in pages, and otherwise throws. */
+  public static RangeRequest check(RangeRequest request) {
+    if (request.getCountOnly()
+        || request.getSortTarget() != RangeRequest.SortTarget.KEY
+        || request.getSortOrder() == RangeRequest.SortOrder.DESCEND) {
+      throw new IllegalArgumentException("a scan returns keys, in ascending order");
+    }
+    // With any sort order, etcd reads the whole range for each page.
+    return request.toBuilder().clearSortOrder().build();
+  }
+
+  public boolean hasNext() {
+    return remaining > 0;
+  }
+
+  /** The revision of the read, once there has been a page. */
+  long revision() {
+    return request.getRevision();
+  }
+
+  /** Reads the next page. The future completes on the event loop. */
+  public CompletableFuture<List<KeyValue>> next() {
+    var call =
+        new Call<>(
+            request.getSerializable() ? Rpc.SERIALIZABLE_RANGE : Rpc.RANGE,
+            request.toBuilder().setLimit(Math.min(pageKeys, remaining)).build(),
+            this::advance);
+    return (ofClient ? transport.send(call) : transport.callOnLoop(call))
+        .exceptionallyCompose(
+            error -> {
+              if (pageKeys > 1
+                  && error instanceof MooringException failure
+                  && failure.reason() == MooringException.Reason.LIMIT_EXCEEDED) {
+                pageKeys = Math.max(1, pageKeys / 8);
+                return next();
+              }
+              return CompletableFuture.failedFuture(error);
+            });
+  }
+
+  private List<KeyValue> advance(RangeResponse page) {
+    int keys = page.getKvsCount();
+    remaining = page.getMore() && keys > 0 ? remaining - keys : 0;
+    RangeRequest.Builder rest = request.toBuilder();
+    if (request.getRevision() == 0) {
+      rest.setRevision(page.getHeader().getRevision());
+    }
+    if (remaining > 0) {
+      // A lagging member may lack the revision, unless it first catches up.
+      rest.setKey(page.getKvs(keys - 1).getKey().concat(ZERO)).setSerializable(false);
+      long pageBytes = Math.min(PAGE_BYTES, transport.settings.maxResponseBytes / 2);
+      pageKeys = Math.max(1, Math.min(MAX_PAGE_KEYS, keys * pageBytes / page.getSerializedSize()));
+    }
+    request = rest.build();
+    return page.getKvsList();
+  }
+}

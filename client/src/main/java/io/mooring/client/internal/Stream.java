@@ -1,0 +1,163 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.client.MooringException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A streaming call on one member, from {@link Transport#stream}. The client's timeout limits the
+ * search for a member. After that it has no deadline, but ends when the member stops answering. Its
+ * methods are for any thread.
+ */
+public final class Stream<Q extends MessageLite, R extends MessageLite> extends Operation {
+
+  /** Is called on the event loop, and must not block. */
+  public interface Observer<R> {
+    void onMessage(R message);
+
+    /**
+     * The last call, unless the stream was cancelled.
+     *
+     * @param error null if the member has ended it with OK
+     */
+    void onEnd(@Nullable MooringException error);
+  }
+
+  /** Whether it ends when the client changes to another member. */
+  boolean followsClient;
+
+  /** Runs when the stream has found its member. */
+  Runnable onOpen = () -> {};
+
+  @Nullable Exchange<Q, R> exchange;
+  String token = "";
+
+  private final Rpc<Q, R> method;
+  private final @Nullable Q only;
+  private final Observer<R> observer;
+  private final List<Q> early = new ArrayList<>();
+  private boolean paused;
+  private boolean answered;
+
+  Stream(Rpc<Q, R> rpc, @Nullable Q only, Observer<R> observer) {
+    super(rpc);
+    this.method = rpc;
+    this.only = only;
+    this.observer = observer;
+  }
+
+  /** Sends a request. The caller bounds those that are unanswered. */
+  public void send(Q request) {
+    transport().loop.execute(() -> sendNow(request));
+  }
+
+  /** Stops the messages soon; the member then waits. On the event loop it stops them at once. */
+  public void pause() {
+    transport().loop.run(() -> setPaused(true));
+  }
+
+  /** Undoes {@link #pause}. */
+  public void resume() {
+    transport().loop.execute(() -> setPaused(false));
+  }
+
+  /** Ends the stream without telling the observer. */
+  public void cancel() {
+    transport().loop.run(this::end);
+  }
+
+  void sendNow(Q request) {
+    if (exchange != null) {
+      exchange.send(request);
+    } else if (!done) {
+      early.add(request);
+    }
+  }
+
+  private void setPaused(boolean pause) {
+    paused = pause;
+    if (exchange != null) {
+      exchange.setPaused(pause);
+    }
+  }
+
+  boolean end() {
+    if (done) {
+      return false;
+    }
+    transport().remove(this);
+    if (exchange != null) {
+      exchange.cancel();
+    }
+    return true;
+  }
+
+  @Override
+  void fail(MooringException error) {
+    if (end()) {
+      observer.onEnd(error);
+    }
+  }
+
+  @Override
+  long dueNs() {
+    return exchange == null ? deadlineNs : System.nanoTime() + Long.MAX_VALUE / 4;
+  }
+
+  @Override
+  void start(Connection connection, String withToken) {
+    token = withToken;
+    Attempt attempt = new Attempt(connection);
+    Exchange<Q, R> started = connection.start(method, only, token, attempt);
+    if (!attempt.ended) {
+      exchange = started;
+      started.setPaused(paused);
+      early.forEach(started::send);
+      early.clear();
+      onOpen.run();
+    }
+  }
+
+  private final class Attempt implements Exchange.Observer<R> {
+    final Connection connection;
+    boolean ended;
+
+    Attempt(Connection connection) {
+      this.connection = connection;
+    }
+
+    @Override
+    public Exchange.Leaves leaves() {
+      return followsClient ? Exchange.Leaves.WHEN_RETIRED : Exchange.Leaves.WHEN_SILENT;
+    }
+
+    @Override
+    public void onMessage(R message) {
+      answered = true;
+      observer.onMessage(message);
+    }
+
+    @Override
+    public void onEnd(@Nullable Throwable cause, boolean sent) {
+      ended = true;
+      exchange = null;
+      if (cause == null) {
+        if (end()) {
+          observer.onEnd(null);
+        }
+        return;
+      }
+      Failure failure = Failure.of(connection.endpoint, cause, sent);
+      lastFailure = failure;
+      if (transport().remedy(Stream.this, failure, connection, token)
+          && only != null
+          && !answered) {
+        transport().retry(Stream.this);
+      } else {
+        fail(failure.exception());
+      }
+    }
+  }
+}

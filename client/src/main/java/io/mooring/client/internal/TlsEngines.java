@@ -1,0 +1,169 @@
+package io.mooring.client.internal;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.NetUtil;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.JdkSSLEngineOptions;
+import io.vertx.core.spi.tls.SslContextFactory;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSessionContext;
+
+/** Makes the TLS engine of each new connection from the newest usable certificates. */
+final class TlsEngines extends SslContext {
+
+  private static final System.Logger LOG = System.getLogger(TlsEngines.class.getName());
+  private static final int DNS_NAME = 2;
+
+  private final Vertx vertx;
+  private final TlsSource source;
+  private volatile TlsSource.Loaded loaded;
+  private volatile SslContext current;
+  private volatile String lastProblem = "";
+
+  /** Reads the files, and throws {@link IllegalArgumentException} if they are unusable. */
+  TlsEngines(Vertx vertx, TlsSource source) {
+    this.vertx = vertx;
+    this.source = source;
+    loaded = source.load(vertx, null);
+    current = withHttp2(loaded);
+  }
+
+  /** Reads the files again. Blocks. While they are being replaced, the last good ones serve. */
+  void reload() {
+    try {
+      loaded = source.load(vertx, loaded);
+      current = withHttp2(loaded);
+      lastProblem = "";
+    } catch (IllegalArgumentException e) {
+      String problem = String.valueOf(e.getMessage());
+      if (!problem.equals(lastProblem)) {
+        LOG.log(System.Logger.Level.WARNING, problem + "; the previous certificates stay in use");
+      }
+      lastProblem = problem;
+    }
+  }
+
+  private static SslContext withHttp2(TlsSource.Loaded loaded) {
+    ApplicationProtocolConfig alpn =
+        new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            "h2");
+    return new JdkSslContext(
+        loaded.context(),
+        true,
+        null,
+        IdentityCipherSuiteFilter.INSTANCE,
+        alpn,
+        ClientAuth.NONE,
+        null,
+        false);
+  }
+
+  /** Returns the options that make Vert.x use these engines. */
+  JdkSSLEngineOptions options() {
+    return new JdkSSLEngineOptions() {
+      @Override
+      public SslContextFactory sslContextFactory() {
+        return () -> TlsEngines.this;
+      }
+
+      @Override
+      public JdkSSLEngineOptions copy() {
+        return this;
+      }
+    };
+  }
+
+  /**
+   * Checks the host name after the handshake, if it is one that the JDK refuses to compare, such as
+   * {@code kv_1}. The JDK has verified the chain.
+   */
+  void verifyIrregularName(String host, SSLSession session) throws SSLPeerUnverifiedException {
+    if (!source.verifyHost() || isRegular(host)) {
+      return;
+    }
+    String wildcard = "*" + host.substring(Math.max(0, host.indexOf('.')));
+    try {
+      Collection<List<?>> names =
+          ((X509Certificate) session.getPeerCertificates()[0]).getSubjectAlternativeNames();
+      for (List<?> name : names == null ? List.<List<?>>of() : names) {
+        if (name.get(0).equals(DNS_NAME)
+            && name.get(1) instanceof String dns
+            && (dns.equalsIgnoreCase(host)
+                || (host.contains(".") && dns.equalsIgnoreCase(wildcard)))) {
+          return;
+        }
+      }
+    } catch (CertificateParsingException e) {
+      throw new SSLPeerUnverifiedException("its certificate is malformed: " + e.getMessage());
+    }
+    throw new SSLPeerUnverifiedException("its certificate is not for " + host);
+  }
+
+  private static boolean isAddress(String host) {
+    return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+  }
+
+  private static boolean isRegular(String host) {
+    try {
+      return isAddress(host) || !new SNIHostName(host).getAsciiName().isEmpty();
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
+    SSLEngine engine = current.newEngine(allocator, host, port);
+    SSLParameters parameters = engine.getSSLParameters();
+    boolean regular = isRegular(host);
+    parameters.setEndpointIdentificationAlgorithm(source.verifyHost() && regular ? "HTTPS" : "");
+    if (regular && !isAddress(host)) {
+      parameters.setServerNames(List.of(new SNIHostName(host)));
+    }
+    engine.setSSLParameters(parameters);
+    return engine;
+  }
+
+  /** Vert.x names no host for a Unix socket. */
+  @Override
+  public SSLEngine newEngine(ByteBufAllocator allocator) {
+    return newEngine(allocator, "localhost", -1);
+  }
+
+  @Override
+  public boolean isClient() {
+    return true;
+  }
+
+  @Override
+  public List<String> cipherSuites() {
+    return current.cipherSuites();
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // the method is abstract
+  public io.netty.handler.ssl.ApplicationProtocolNegotiator applicationProtocolNegotiator() {
+    return current.applicationProtocolNegotiator();
+  }
+
+  @Override
+  public SSLSessionContext sessionContext() {
+    return current.sessionContext();
+  }
+}

@@ -1,0 +1,105 @@
+package io.mooring.client.internal;
+
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.PemKeyCertOptions;
+import io.vertx.core.net.PemTrustOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the certificates of a client come from: PEM files, or a context of the application.
+ *
+ * @param caFile null for the CAs of the JVM
+ * @param certFile null, like the key file, for no client certificate
+ */
+public record TlsSource(
+    @Nullable SSLContext context,
+    @Nullable Path caFile,
+    @Nullable Path certFile,
+    @Nullable Path keyFile,
+    boolean verifyHost) {
+
+  public static final TlsSource SYSTEM = new TlsSource(null, null, null, null, true);
+
+  private static final int MAX_FILE_BYTES = 4 << 20;
+
+  /** A context, and the contents of the files that it was made of. */
+  record Loaded(SSLContext context, List<Buffer> files) {}
+
+  /**
+   * Reads the files. Blocks.
+   *
+   * @param previous is returned if no file has changed
+   * @throws IllegalArgumentException names the file that cannot be used
+   */
+  Loaded load(Vertx vertx, @Nullable Loaded previous) {
+    List<Buffer> files = new ArrayList<>();
+    for (Path file : new Path[] {caFile, certFile, keyFile}) {
+      files.add(file == null ? Buffer.buffer() : read(file));
+    }
+    if (previous != null && previous.files.equals(files)) {
+      return previous;
+    }
+    if (context != null) {
+      return new Loaded(context, files);
+    }
+    PemTrustOptions cas = new PemTrustOptions().addCertValue(files.get(0));
+    PemKeyCertOptions key =
+        new PemKeyCertOptions().setCertValue(files.get(1)).setKeyValue(files.get(2));
+    TrustManager[] trust =
+        caFile == null
+            ? null
+            : parse(
+                "the CA file " + caFile,
+                () -> cas.getTrustManagerFactory(vertx).getTrustManagers());
+    KeyManager[] keys =
+        certFile == null
+            ? null
+            : parse(
+                "the certificate " + certFile + " with the key " + keyFile,
+                () -> key.getKeyManagerFactory(vertx).getKeyManagers());
+    return new Loaded(newContext(keys, trust), files);
+  }
+
+  /** Returns a context; null stands for the default of the JVM. */
+  public static SSLContext newContext(
+      KeyManager @Nullable [] keys, TrustManager @Nullable [] trust) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(keys, trust, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("cannot set up TLS: " + e.getMessage(), e);
+    }
+  }
+
+  private static <T> T parse(String what, Callable<T> parser) {
+    try {
+      return parser.call();
+    } catch (Exception e) {
+      throw new IllegalArgumentException("cannot use " + what + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static Buffer read(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return Buffer.buffer(in.readNBytes(MAX_FILE_BYTES));
+    } catch (NoSuchFileException e) {
+      throw new IllegalArgumentException("cannot read " + file + ": no such file", e);
+    } catch (IOException e) {
+      throw new IllegalArgumentException("cannot read " + file + ": " + e, e);
+    }
+  }
+}

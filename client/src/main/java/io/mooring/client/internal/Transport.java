@@ -1,0 +1,527 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
+import io.mooring.api.etcdserverpb.MemberListRequest;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import io.vertx.core.Context;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes calls and streams to a member: it waits for a connection and a token, retries, and keeps
+ * the deadlines. Public methods are for any thread, the others for the event loop.
+ */
+public final class Transport {
+
+  /** One timer serves all deadlines; it looks through the operations at most this often. */
+  private static final long SWEEP_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private static final long CLOSE_NS = TimeUnit.SECONDS.toNanos(2);
+
+  public final Stats stats = new Stats();
+
+  final Settings settings;
+  final Loop loop;
+  final Members members;
+
+  private final Dialer dialer;
+  private final CallbackPool pool = new CallbackPool();
+  private final Set<Operation> operations = new LinkedHashSet<>();
+
+  /** Operations that lack a connection or a token. */
+  private final Set<Operation> waiting = new LinkedHashSet<>();
+
+  /** Callbacks of this turn of the loop, which wake a thread together. */
+  private final List<Runnable> callbacks = new ArrayList<>();
+
+  private final Queue<Supplier<CompletableFuture<?>>> closeHooks = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean closing = new AtomicBoolean();
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final Runnable removeVertxHook;
+  private volatile boolean stopped;
+
+  /** Null while a login is needed; empty without a user, or while the cluster needs none. */
+  private @Nullable String token;
+
+  private boolean loggingIn;
+  private @Nullable Runnable cancelSweep;
+  private long sweepNs;
+  private Runnable cancelSync = () -> {};
+
+  /** Checks the settings. The first call connects. */
+  public Transport(Settings settings) {
+    this.settings = settings;
+    List<Endpoint> endpoints = endpoints(settings);
+    token = settings.user == null ? "" : null;
+    loop = new Loop(settings.vertx);
+    try {
+      dialer = new Dialer(loop, settings);
+    } catch (RuntimeException e) {
+      loop.close(() -> {});
+      throw e;
+    }
+    members = new Members(loop, settings, endpoints, dialer, new MemberListener());
+    removeVertxHook =
+        settings.vertx == null
+            ? () -> {}
+            : VertxInternals.beforeClose(
+                loop.vertx, done -> close().whenComplete((nothing, never) -> done.succeed()));
+  }
+
+  private static List<Endpoint> endpoints(Settings settings) {
+    if (settings.endpoints.isEmpty()) {
+      throw new IllegalArgumentException("no endpoint is set");
+    }
+    if (settings.tls == null
+        && settings.endpoints.stream().anyMatch(text -> Endpoint.parse(text, false).secure())) {
+      settings.tls = TlsSource.SYSTEM;
+    }
+    return settings.endpoints.stream().map(text -> endpoint(text, settings)).toList();
+  }
+
+  private static Endpoint endpoint(String text, Settings settings) {
+    Endpoint endpoint = Endpoint.parse(text, settings.tls != null);
+    if (settings.tls != null && !endpoint.secure()) {
+      throw new IllegalArgumentException(
+          "the endpoint " + endpoint + " is plaintext, but the client uses TLS");
+    }
+    return endpoint;
+  }
+
+  /** Returns the default time for a call. */
+  public Duration timeout() {
+    return Duration.ofNanos(settings.timeoutNs);
+  }
+
+  /** Makes a call whose future completes on a callback thread. */
+  public <T extends @Nullable Object> CompletableFuture<T> call(Call<?, ?, T> call) {
+    if (call.target != null) {
+      endpoint(call.target, settings);
+    }
+    if (!acquire()) {
+      return CompletableFuture.failedFuture(overloaded());
+    }
+    call.counted = true;
+    call.bind(this);
+    if (stopped || !loop.execute(() -> admit(call))) {
+      release();
+      return CompletableFuture.failedFuture(closedError());
+    }
+    return call.future;
+  }
+
+  /** Makes a call whose future completes on the event loop. What depends on it must not block. */
+  public <T extends @Nullable Object> CompletableFuture<T> callOnLoop(Call<?, ?, T> call) {
+    call.onLoop = true;
+    return call(call);
+  }
+
+  /**
+   * Opens a stream.
+   *
+   * @param only the request of a method that takes one, which is repeated until a response has
+   *     come; null for a stream of requests
+   */
+  public <Q extends MessageLite, R extends MessageLite> Stream<Q, R> stream(
+      Rpc<Q, R> rpc, @Nullable Q only, Stream.Observer<R> observer) {
+    Stream<Q, R> stream = new Stream<>(rpc, only, observer);
+    stream.bind(this);
+    if (stopped || !loop.execute(() -> admit(stream))) {
+      observer.onEnd(closedError());
+    }
+    return stream;
+  }
+
+  /** Returns a future with the same outcome, which completes on a callback thread. */
+  public <T extends @Nullable Object> CompletableFuture<T> publish(CompletableFuture<T> source) {
+    CompletableFuture<T> published = new CompletableFuture<>();
+    // Nothing can depend on the future before it is returned.
+    Executor executor = source.isDone() ? Runnable::run : this::callBack;
+    var unused =
+        source.whenComplete(
+            (result, error) ->
+                executor.execute(
+                    () -> {
+                      if (error == null) {
+                        published.complete(result);
+                      } else {
+                        published.completeExceptionally(unwrap(error));
+                      }
+                    }));
+    return published;
+  }
+
+  /** Returns the cause that a dependent future has wrapped. */
+  public static Throwable unwrap(Throwable error) {
+    return error instanceof CompletionException && error.getCause() != null
+        ? error.getCause()
+        : error;
+  }
+
+  /** Returns an executor for the calls of one listener. */
+  public Mailbox newMailbox() {
+    return new Mailbox(this::callBack);
+  }
+
+  /** Runs a task on a callback thread after a delay, unless the client has closed by then. */
+  public void schedule(long delayNs, Runnable task) {
+    loop.execute(
+        () ->
+            loop.schedule(
+                delayNs,
+                () -> {
+                  if (!stopped) {
+                    callBack(() -> CallbackPool.runSafely(task));
+                  }
+                }));
+  }
+
+  /**
+   * Adds a step to {@link #close}. All steps begin together on the event loop, the newest first,
+   * may still make calls, and get 2 s.
+   */
+  public void onClose(Supplier<CompletableFuture<?>> step) {
+    closeHooks.add(step);
+  }
+
+  /** Whether {@link #close} has been called. */
+  public boolean isClosing() {
+    return closing.get();
+  }
+
+  /** Closes the client. */
+  public CompletableFuture<Void> close() {
+    if (closing.compareAndSet(false, true) && !loop.execute(this::runCloseHooks)) {
+      stopped = true;
+      closed.complete(null);
+    }
+    return publish(closed);
+  }
+
+  /** Closes the client, and waits for that unless this is an event loop. */
+  public void closeAndWait() {
+    var unused = close();
+    if (!Context.isOnEventLoopThread()) {
+      closed.join();
+    }
+  }
+
+  private void runCloseHooks() {
+    List<Supplier<CompletableFuture<?>>> steps = new ArrayList<>(closeHooks);
+    List<CompletableFuture<?>> running = new ArrayList<>();
+    for (int i = steps.size() - 1; i >= 0; i--) {
+      Supplier<CompletableFuture<?>> step = steps.get(i);
+      CallbackPool.runSafely(() -> running.add(step.get()));
+    }
+    Runnable cancelLimit = loop.schedule(CLOSE_NS, this::stop);
+    var unused =
+        CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
+            .whenComplete(
+                (nothing, error) -> {
+                  cancelLimit.run();
+                  loop.execute(this::stop);
+                });
+  }
+
+  private void stop() {
+    if (stopped) {
+      return;
+    }
+    stopped = true;
+    members.close();
+    List.copyOf(operations).forEach(operation -> operation.fail(closedError()));
+    dialer.close();
+    cancelSync.run();
+    if (cancelSweep != null) {
+      cancelSweep.run();
+    }
+    flushCallbacks();
+    removeVertxHook.run();
+    loop.close(
+        () -> {
+          closed.complete(null);
+          pool.close();
+        });
+  }
+
+  static MooringException closedError() {
+    return new MooringException(Reason.CLOSED, "the client is closed");
+  }
+
+  MooringException overloaded() {
+    return new MooringException(
+        Reason.LIMIT_EXCEEDED, settings.maxPendingCalls + " calls are pending (maxPendingCalls)");
+  }
+
+  boolean acquire() {
+    if (stats.pendingCalls.incrementAndGet() > settings.maxPendingCalls) {
+      release();
+      return false;
+    }
+    return true;
+  }
+
+  void release() {
+    stats.pendingCalls.decrementAndGet();
+  }
+
+  /** Runs code of the application. Any thread. */
+  void callBack(Runnable callback) {
+    if (settings.executor != null) {
+      try {
+        settings.executor.execute(callback);
+      } catch (RejectedExecutionException full) {
+        pool.execute(callback); // a future that never completes would be worse
+      }
+    } else if (stopped || !loop.isCurrent()) {
+      pool.execute(callback);
+    } else {
+      callbacks.add(callback);
+      if (callbacks.size() == 1 && !loop.execute(this::flushCallbacks)) {
+        flushCallbacks();
+      }
+    }
+  }
+
+  private void flushCallbacks() {
+    if (!callbacks.isEmpty()) {
+      pool.executeAll(callbacks);
+      callbacks.clear();
+    }
+  }
+
+  /** Makes a call of the client itself, which no bound refuses. It completes on the event loop. */
+  <T extends @Nullable Object> CompletableFuture<T> send(Call<?, ?, T> call) {
+    call.onLoop = true;
+    submit(call);
+    return call.future;
+  }
+
+  void submit(Operation operation) {
+    operation.bind(this);
+    admit(operation);
+  }
+
+  private void admit(Operation operation) {
+    if (stopped) {
+      operation.fail(closedError());
+    } else if (!operation.done) {
+      operations.add(operation);
+      wakeAt(operation.deadlineNs);
+      dispatch(operation);
+    }
+  }
+
+  void remove(Operation operation) {
+    operation.done = true;
+    operations.remove(operation);
+    waiting.remove(operation);
+  }
+
+  /** Makes the next attempt as soon as there is a connection and a token. */
+  void dispatch(Operation operation) {
+    if (operation.done) {
+      return;
+    }
+    String proof = operation.rpc == Rpc.AUTHENTICATE ? "" : token;
+    Connection connection = members.connection();
+    if (proof == null) {
+      waiting.add(operation);
+      logIn();
+    } else if (operation.target != null) {
+      dispatchTo(endpoint(operation.target, settings), operation, proof);
+    } else if (connection == null) {
+      waiting.add(operation);
+      members.connect();
+    } else {
+      operation.start(connection, proof);
+    }
+  }
+
+  private void dispatchTo(Endpoint endpoint, Operation operation, String proof) {
+    dialer
+        .dial(endpoint)
+        .onFailure(cause -> operation.fail(Failure.of(endpoint, cause, false).exception()))
+        .onSuccess(
+            connection -> {
+              if (!operation.done) {
+                operation.start(connection, proof);
+              }
+              connection.retire(new IOException("the call has ended"));
+            });
+  }
+
+  private void dispatchWaiting() {
+    List<Operation> ready = List.copyOf(waiting);
+    waiting.clear();
+    ready.forEach(this::dispatch);
+  }
+
+  /** Does what may cure a failure, and returns whether another attempt can succeed. */
+  boolean remedy(Operation operation, Failure failure, Connection connection, String usedToken) {
+    switch (failure.remedy()) {
+      case OTHER_MEMBER -> members.suspect(connection);
+      case NEW_TOKEN -> {
+        return operation.rpc != Rpc.AUTHENTICATE && discardToken(usedToken);
+      }
+      default -> {}
+    }
+    return failure.remedy() != Failure.Remedy.NONE;
+  }
+
+  /** Makes the next operation log in, unless that has happened. False if there is no user. */
+  boolean discardToken(String refused) {
+    if (settings.user != null && refused.equals(token)) {
+      token = null;
+    }
+    return settings.user != null;
+  }
+
+  /** Makes another attempt: the first at once, further ones after a backoff. */
+  void retry(Operation operation) {
+    stats.retries.increment();
+    wakeAt(operation.deadlineNs);
+    if (operation.failures++ == 0) {
+      loop.execute(() -> dispatch(operation));
+    } else {
+      long delayNs = Math.min(Backoff.delayNs(operation.failures - 1), operation.maxBackoffNs);
+      loop.schedule(delayNs, () -> dispatch(operation));
+    }
+  }
+
+  private void logIn() {
+    if (loggingIn || settings.user == null) {
+      return;
+    }
+    loggingIn = true;
+    AuthenticateRequest request =
+        AuthenticateRequest.newBuilder()
+            .setName(settings.user)
+            .setPassword(settings.password)
+            .build();
+    var unused =
+        send(Call.of(Rpc.AUTHENTICATE, request))
+            .whenComplete(
+                (response, error) -> {
+                  loggingIn = false;
+                  if (error == null || StatusException.is(error, EtcdError.AUTH_NOT_ENABLED)) {
+                    token = error == null ? response.getToken() : "";
+                  } else if (error instanceof MooringException refusal
+                      && (refusal.reason() != Reason.UNAVAILABLE || settings.failFast)) {
+                    List.copyOf(waiting).forEach(operation -> operation.fail(refusal));
+                  }
+                  dispatchWaiting();
+                });
+  }
+
+  /** Makes sure that the operations are looked at by that time. */
+  void wakeAt(long dueNs) {
+    if (!stopped && (cancelSweep == null || dueNs - sweepNs < -SWEEP_NS)) {
+      if (cancelSweep != null) {
+        cancelSweep.run();
+      }
+      sweepNs = dueNs;
+      cancelSweep = loop.schedule(Math.max(dueNs - System.nanoTime(), SWEEP_NS), this::sweep);
+    }
+  }
+
+  private void sweep() {
+    cancelSweep = null;
+    long nowNs = System.nanoTime();
+    long nextNs = nowNs + settings.timeoutNs;
+    for (Operation operation : List.copyOf(operations)) {
+      if (!operation.done && operation.dueNs() - nowNs <= 0) {
+        if (operation.deadlineNs - nowNs <= 0) {
+          operation.fail(timedOut(operation));
+        } else {
+          operation.onDue(nowNs);
+        }
+      }
+      if (!operation.done && operation.dueNs() - nextNs < 0) {
+        nextNs = operation.dueNs();
+      }
+    }
+    if (!operations.isEmpty()) {
+      wakeAt(nextNs);
+    }
+  }
+
+  private MooringException timedOut(Operation operation) {
+    String text = operation.rpc + " has timed out";
+    Failure last = operation.lastFailure;
+    if (operation instanceof Call<?, ?, ?> call && call.awaited() != null) {
+      text += ": " + call.awaited() + ": no answer";
+    } else if (operation.target != null) {
+      text += ": " + (last == null ? operation.target + ": no answer" : last);
+    } else if (members.connection() == null) {
+      return unreachable(text + ": ");
+    } else {
+      text += last != null ? ": " + last : loggingIn ? ": no answer to the login" : "";
+    }
+    return new MooringException(Reason.UNAVAILABLE, text, last == null ? null : last.cause());
+  }
+
+  /** Says why there is no connection. */
+  MooringException unreachable(String prefix) {
+    String why = members.connection() == null ? members.whyUnreachable() : "";
+    return new MooringException(
+        Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no answer" : why), members.firstCause());
+  }
+
+  /** The list is read linearizably, so it also finds a member that no longer applies entries. */
+  private void syncMembers() {
+    cancelSync.run();
+    if (!settings.discoverMembers || members.connection() == null) {
+      return;
+    }
+    cancelSync = loop.schedule(settings.memberSyncNs, this::syncMembers);
+    var call =
+        Call.of(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
+    var unused =
+        send(call)
+            .thenAccept(
+                list -> {
+                  if (call.answeredBy != null) {
+                    members.update(list, call.answeredBy);
+                  }
+                });
+  }
+
+  private final class MemberListener implements Members.Listener {
+    @Override
+    public boolean isWaiting() {
+      return !waiting.isEmpty();
+    }
+
+    @Override
+    public void onConnected(Connection connection) {
+      stats.connections.increment();
+      dispatchWaiting();
+      List.copyOf(operations).forEach(operation -> operation.onConnected(connection));
+      syncMembers();
+    }
+
+    @Override
+    public void onUnreachable() {
+      MooringException error = unreachable("");
+      List.copyOf(waiting).forEach(operation -> operation.fail(error));
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.mooring.client.internal;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.flush.FlushConsolidationHandler;
+import io.vertx.core.Closeable;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientConnection;
+import io.vertx.core.http.impl.UnpooledHttpClientConnection;
+import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.net.impl.ConnectionBase;
+import io.vertx.grpc.client.GrpcClient;
+import io.vertx.grpc.client.GrpcClientOptions;
+import io.vertx.grpc.client.impl.GrpcClientImpl;
+
+/** Everything that the client needs of Vert.x and that its public API lacks. */
+final class VertxInternals {
+
+  private static final int MAX_DEFERRED_FLUSHES = 1024;
+
+  private VertxInternals() {}
+
+  /** The caller's context may be a worker's, and is closed with its verticle. */
+  static Context newEventLoopContext(Vertx vertx) {
+    return ((VertxInternal) vertx).createEventLoopContext();
+  }
+
+  /** Runs a hook before the instance closes. Returns what removes the hook. */
+  static Runnable beforeClose(Vertx vertx, Closeable hook) {
+    ((VertxInternal) vertx).addCloseHook(hook);
+    return () -> ((VertxInternal) vertx).removeCloseHook(hook);
+  }
+
+  /** No public factory takes both a connection and options. */
+  static GrpcClient grpc(Vertx vertx, HttpClientConnection http, int maxMessageBytes) {
+    GrpcClientOptions options = new GrpcClientOptions().setMaxMessageSize(maxMessageBytes);
+    return new GrpcClientImpl(vertx, options, http, false) {};
+  }
+
+  /**
+   * Makes all calls of a turn of the event loop leave in one system call, where Vert.x would make
+   * three for each, and reports every read and the close, even one that has happened already.
+   */
+  static void instrument(HttpClientConnection http, Runnable onRead, Runnable onClose) {
+    ChannelPipeline pipeline =
+        ((ConnectionBase) ((UnpooledHttpClientConnection) http).unwrap()).channel().pipeline();
+    pipeline.addLast(new FlushConsolidationHandler(MAX_DEFERRED_FLUSHES, true));
+    pipeline.addFirst(
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext context, Object message) {
+            onRead.run();
+            context.fireChannelRead(message);
+          }
+        });
+    var unused = pipeline.channel().closeFuture().addListener(closed -> onClose.run());
+  }
+
+  /** Closes at once. The public close sends GOAWAY first, and waits for a peer that may be gone. */
+  static void abort(HttpClientConnection http) {
+    ChannelPipeline pipeline =
+        ((ConnectionBase) ((UnpooledHttpClientConnection) http).unwrap()).channel().pipeline();
+    ChannelHandlerContext first = pipeline.firstContext();
+    if (first != null) {
+      var unused = first.close();
+    }
+  }
+}
