@@ -52,26 +52,6 @@ public final class Tools {
     throw new IllegalStateException("aborted");
   }
 
-  /** Compiles C source to a shared library in a directory. Skips the test without a compiler. */
-  public static Path compileLibrary(Path directory, String name, String text)
-      throws IOException, InterruptedException {
-    String compiler = need("cc", "gcc").toString();
-    Path source = Files.writeString(directory.resolve(name + ".c"), text);
-    Path library = directory.resolve("lib" + name + ".so");
-    Path output = directory.resolve("compiler.txt");
-    int exit =
-        new ProcessBuilder(
-                compiler, "-shared", "-fPIC", "-o", library.toString(), source.toString(), "-ldl")
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start()
-            .waitFor();
-    if (exit != 0) {
-      throw new IllegalStateException(Files.readString(output));
-    }
-    return library;
-  }
-
   /**
    * Returns a port that was free a moment ago. Within this JVM, the same port is not returned again
    * until all others have been tried.
