@@ -36,6 +36,8 @@ public record OrderedProfile(
    */
   public static final long LAZY_OVERLAY_BYTES = 64L << 20;
 
+  private static final long MIB = 1 << 20;
+
   /**
    * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}.
    * Most of this cache is direct memory, of which the JVM allows as much as it has heap.
@@ -44,8 +46,8 @@ public record OrderedProfile(
       EngineOption.bytes(
           "cache-bytes",
           "cache of recently used keys, up to half the heap's size (default: by heap and store)",
-          1L << 20,
-          Runtime.getRuntime().maxMemory() / 2 >> 20 << 20);
+          MIB,
+          Runtime.getRuntime().maxMemory() / (2 * MIB) * MIB);
 
   private static final int LAZY_OVERLAY_ROWS = 100_000;
 
