@@ -122,8 +122,8 @@ public final class ClientBuilder {
 
   /**
    * Sets where futures complete and listeners run, such as on virtual threads. The client does not
-   * shut the executor down. By default it has a pool that adds a thread whenever callbacks block,
-   * up to 1,024.
+   * shut the executor down. A callback that waits for a future needs another thread of it. By
+   * default it has a pool that adds a thread whenever callbacks block, up to 1,024.
    */
   public ClientBuilder executor(Executor executor) {
     settings.executor = Objects.requireNonNull(executor, "executor");

@@ -108,7 +108,10 @@ public final class MooringClient implements AutoCloseable {
    * that stays away beyond the deadline, or longer than the TTL of {@link #session}.
    *
    * <p>Each such write also writes a small key below {@link ClientBuilder#exactlyOncePrefix}, which
-   * the user must be allowed to read and write, and so always makes a revision.
+   * the user must be allowed to read and write, and so always makes a revision. It takes up to
+   * three of the operations that a transaction may have.
+   *
+   * @throws IllegalArgumentException if the operation deletes a range with those keys
    */
   public <R> CompletableFuture<R> executeOnce(Op<R> op) {
     return executeOnce(op, transport.timeout());
@@ -209,7 +212,18 @@ public final class MooringClient implements AutoCloseable {
    * @param ttl rounded up to whole seconds
    */
   public CompletableFuture<Session> openSession(Duration ttl) {
-    return transport.publish(keeper.open(Settings.seconds("the TTL", ttl)).thenApply(Session::new));
+    CompletableFuture<Session> opened =
+        keeper.open(Settings.seconds("the TTL", ttl)).thenApply(Session::new);
+    CompletableFuture<Session> published = transport.publish(opened);
+    // A caller that has cancelled the future, or timed it out, could never close the session.
+    var unused =
+        published.whenComplete(
+            (session, error) -> {
+              if (error != null) {
+                var unusedClosing = opened.thenCompose(Session::closeAsync);
+              }
+            });
+    return published;
   }
 
   /** Returns the calls for leases that the application renews itself, or lets expire. */

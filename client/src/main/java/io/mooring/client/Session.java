@@ -1,6 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.internal.KeptLease;
+import io.mooring.client.internal.Loop;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -80,9 +81,9 @@ public final class Session implements AutoCloseable {
     return lease.close();
   }
 
-  /** Waits for {@link #closeAsync}. */
+  /** Waits for {@link #closeAsync}. On an event loop or when interrupted, it only begins it. */
   @Override
   public void close() {
-    BlockingClient.await(closeAsync());
+    Loop.awaitClosed(closeAsync());
   }
 }

@@ -47,7 +47,7 @@ final class CallbackPool implements Executor {
     try {
       queue.addAll(tasks);
       added += tasks.size();
-      boolean firstHasWorker = active.isEmpty();
+      boolean firstHasWorker = active.size() < MAX_WORKERS && allAreBlocked();
       if (firstHasWorker) {
         activate();
       }
@@ -82,6 +82,15 @@ final class CallbackPool implements Executor {
     } catch (Throwable e) {
       LOG.log(System.Logger.Level.ERROR, "a callback of the application has thrown", e);
     }
+  }
+
+  private boolean allAreBlocked() {
+    for (int i = active.size() - 1; i >= 0; i--) {
+      if (!active.get(i).isBlocked()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private void activate() {

@@ -3,6 +3,7 @@ package io.mooring.client.internal;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.Compare;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
@@ -70,6 +71,7 @@ public final class ExactlyOnce {
    */
   public <T> CompletableFuture<T> execute(
       RequestOp op, long timeoutNs, BiFunction<ResponseOp, Long, T> mapper) {
+    checkSparesSlots(op);
     if (!transport.acquire()) {
       return CompletableFuture.failedFuture(transport.overloaded());
     }
@@ -78,6 +80,19 @@ public final class ExactlyOnce {
       write.fail(Transport.closedError());
     }
     return write.published;
+  }
+
+  private void checkSparesSlots(RequestOp op) {
+    ByteString prefix = transport.settings.slotPrefix;
+    DeleteRangeRequest delete = op.getRequestDeleteRange();
+    if (!delete.getRangeEnd().isEmpty()
+        && new Replay.Span(delete.getKey(), delete.getRangeEnd()).contains(prefix)) {
+      throw new IllegalArgumentException(
+          "an exactly-once write cannot delete the keys that record it, below "
+              + prefix.toStringUtf8());
+    }
+    op.getRequestTxn().getSuccessList().forEach(this::checkSparesSlots);
+    op.getRequestTxn().getFailureList().forEach(this::checkSparesSlots);
   }
 
   private Slot take(KeptLease lease) {

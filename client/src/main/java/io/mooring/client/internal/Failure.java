@@ -120,14 +120,12 @@ record Failure(
     if (text.startsWith("grpc: received message")) {
       return Verdict.refused(Reason.INVALID_REQUEST);
     }
-    if (text.startsWith("mooring: too little space")) {
+    if (text.startsWith("mooring: too little ") && text.contains(" space")) {
       return Verdict.refused(Reason.NO_SPACE);
     }
-    if (text.startsWith("mooring: too many large requests")) {
-      return Verdict.notApplied(Remedy.RETRY);
-    }
-    return text.startsWith("mooring: too many")
-        ? Verdict.unknown(Remedy.RETRY)
+    return text.startsWith("mooring: too many large requests")
+            || text.startsWith("mooring: too many bytes of replies")
+        ? Verdict.notApplied(Remedy.RETRY)
         : new Verdict(Remedy.NONE, Reason.REFUSED, true);
   }
 

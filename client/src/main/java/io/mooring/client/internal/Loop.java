@@ -4,6 +4,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,22 @@ public final class Loop {
   public static void checkMayBlock() {
     if (Context.isOnEventLoopThread()) {
       throw new IllegalStateException("a blocking call on an event loop; use the futures");
+    }
+  }
+
+  /**
+   * Waits for the end of a {@code close()}, which must not throw. On an event loop, and after an
+   * interrupt, which stays set, it returns at once and the closing goes on.
+   */
+  public static void awaitClosed(Future<?> closing) {
+    try {
+      if (!Context.isOnEventLoopThread()) {
+        closing.get();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException e) {
+      System.getLogger(Loop.class.getName()).log(System.Logger.Level.DEBUG, "closing failed", e);
     }
   }
 

@@ -33,7 +33,7 @@ final class Replay {
   /** An operation, and for a transaction the branch that ran. */
   private record Step(RequestOp op, boolean succeeded, List<Step> children) {}
 
-  private record Span(ByteString start, ByteString end) {
+  record Span(ByteString start, ByteString end) {
     boolean contains(ByteString key) {
       return end.isEmpty()
           ? start.equals(key)

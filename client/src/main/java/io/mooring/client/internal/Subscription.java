@@ -64,6 +64,10 @@ public final class Subscription {
 
   private long partialBytes;
   private long clusterId;
+
+  /** A revision that the store is known to have had. The position may lie in the future. */
+  private long reached;
+
   private boolean mustList;
   private boolean ended;
   private int failures;
@@ -180,27 +184,62 @@ public final class Subscription {
     boolean replaced = clusterId != 0 && clusterId != header.getClusterId();
     clusterId = header.getClusterId();
     if (replaced) {
-      if (known != null) {
-        known.replaceAll((each, revision) -> -1L); // equal revisions no longer mean equal values
-      }
-      onCompacted("the cluster has been replaced by one with another history");
+      onHistoryReplaced();
       return;
     }
+    if (header.getRevision() < reached) {
+      checkForRestore();
+    }
+    reached =
+        Math.max(reached, Math.min(header.getRevision(), next == 0 ? Long.MAX_VALUE : next - 1));
     if (next == 0) {
       next = header.getRevision() + 1;
     }
-    onProgress(next - 1);
+    publishPosition();
     if (known == null) {
       started.complete(null);
     }
   }
 
+  /** The member is behind this watch. Either it lags, or the store was restored from a backup. */
+  private void checkForRestore() {
+    long existed = reached;
+    long askedFor = id;
+    RangeRequest any = RangeRequest.newBuilder().setKey(key).setCountOnly(true).build();
+    var unused =
+        transport
+            .send(Call.of(Rpc.RANGE, any))
+            .whenComplete(
+                (read, error) -> {
+                  if (ended || id != askedFor || !watches.isAttached(this)) {
+                    return;
+                  }
+                  if (error == null && read.getHeader().getRevision() < existed) {
+                    onHistoryReplaced();
+                  } else if (error != null && Failure.isTransient(error)) {
+                    retryLater();
+                  }
+                });
+  }
+
+  private void onHistoryReplaced() {
+    if (known != null) {
+      known.replaceAll((each, revision) -> -1L); // equal revisions no longer mean equal values
+    }
+    onCompacted("the store has been replaced by one with another history");
+  }
+
   void onProgress(long revision) {
     if (partial.isEmpty()) {
       next = Math.max(next, revision + 1);
-      if (bufferedBytes.get() == 0) {
-        seen = next - 1;
-      }
+      reached = Math.max(reached, revision);
+      publishPosition();
+    }
+  }
+
+  private void publishPosition() {
+    if (bufferedBytes.get() == 0 && !closed) {
+      seen = next - 1;
     }
   }
 
@@ -273,6 +312,7 @@ public final class Subscription {
 
   private void deliver(List<Event> events, long revision, boolean listing) {
     next = revision + 1;
+    reached = revision;
     long bytes = size(events) + (long) EVENT_OVERHEAD_BYTES * (events.size() + 1);
     long own = bufferedBytes.addAndGet(bytes);
     long ofAll = watches.bufferedBytes.addAndGet(bytes);

@@ -110,6 +110,10 @@ public final class Watches {
     }
   }
 
+  boolean isAttached(Subscription watch) {
+    return attached.contains(watch);
+  }
+
   void detach(Subscription watch) {
     if (attached.remove(watch) && channel != null) {
       channel.cancel(watch);
