@@ -32,6 +32,7 @@
     <module>bench</module>
     <module>cli</module>
     <module>testkit</module>
+    <module>client/shaded</module>
     <module>tests</module>
   </modules>
 
@@ -71,6 +72,9 @@
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <!-- What the relocated client is tested beside: Vert.x 4 with Netty 4.1, and protobuf 3. -->
+    <vertx4.version>4.5.27</vertx4.version>
+    <protobuf3.version>3.25.9</protobuf3.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- Build. Newer releases of several of these need Java 21 or Maven 3.9. -->
@@ -239,6 +243,11 @@
       <dependency>
         <groupId>io.mooring</groupId>
         <artifactId>mooring-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-client-shaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
