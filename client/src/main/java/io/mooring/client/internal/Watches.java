@@ -344,7 +344,10 @@ public final class Watches {
           stream.lastFailure != null
               && stream.lastFailure.remedy() == Failure.Remedy.NEW_TOKEN
               && transport.settings.user != null;
-      if (error == null || error.reason() == Reason.UNAVAILABLE || newToken) {
+      if (error == null
+          || error.reason() == Reason.UNAVAILABLE
+          || error.reason() == Reason.REFUSED
+          || newToken) {
         reopenLater();
       } else {
         List.copyOf(attached).forEach(watch -> watch.fail(error));

@@ -1,0 +1,49 @@
+package io.mooring.client.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class FailureTest {
+
+  private static final Endpoint MEMBER = Endpoint.parse("a:1", false);
+
+  private static Failure refusal(Code code, String text) {
+    return Failure.of(MEMBER, new StatusException("a:1", code.number(), text), true);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.MATCH_ANY,
+      names = {".*TIMEOUT.*", "STOPPED", "LEADER_CHANGED", "DEADLINE_EXCEEDED", "REQUEST_CANCELED"})
+  void theseLeaveAWriteOpen(EtcdError error) {
+    assertThat(refusal(error.code(), error.text()).mayBeApplied()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NO_LEADER", "TOO_MANY_REQUESTS", "PROPOSAL_DROPPED", "INVALID_TOKEN"})
+  void afterTheseAWriteIsSentAgain(EtcdError error) {
+    Failure failure = refusal(error.code(), error.text());
+    assertThat(failure.mayBeApplied()).isFalse();
+    assertThat(failure.remedy()).isNotEqualTo(Failure.Remedy.NONE);
+  }
+
+  @Test
+  void whatIsNotKnownToPrecedeTheProposalLeavesAWriteOpen() {
+    assertThat(refusal(Code.INTERNAL, "something new").mayBeApplied()).isTrue();
+    assertThat(refusal(Code.RESOURCE_EXHAUSTED, "mooring: written, but too much").mayBeApplied())
+        .isTrue();
+    assertThat(Failure.of(MEMBER, new IOException("reset"), true).mayBeApplied()).isTrue();
+    assertThat(Failure.of(MEMBER, new IOException("reset"), false).mayBeApplied()).isFalse();
+  }
+
+  @Test
+  void aMembersWordsCannotForgeALogLine() {
+    assertThat(refusal(Code.UNKNOWN, "a\nb")).hasToString("http://a:1: a?b");
+  }
+}
