@@ -144,6 +144,41 @@ public final class BlockingClient {
     return await(client.history(key, limit));
   }
 
+  /**
+   * {@linkplain DistributedLock#acquire Waits for a permit}. An interrupt withdraws the request.
+   */
+  public Hold acquire(DistributedLock lock) {
+    Loop.checkMayBlock();
+    return awaitOrWithdraw(lock.acquire());
+  }
+
+  /**
+   * {@linkplain DistributedLock#tryAcquire Waits for a permit} for a limited time. An interrupt
+   * withdraws the request.
+   */
+  public Optional<Hold> tryAcquire(DistributedLock lock, Duration wait) {
+    Loop.checkMayBlock();
+    return awaitOrWithdraw(lock.tryAcquire(wait));
+  }
+
+  /** {@linkplain Election#campaign Waits to lead}. An interrupt withdraws the candidate. */
+  public Hold campaign(Election election, String value) {
+    Loop.checkMayBlock();
+    return awaitOrWithdraw(election.campaign(value));
+  }
+
+  private static <T> T awaitOrWithdraw(CompletableFuture<T> request) {
+    try {
+      return await(request);
+    } catch (MooringException e) {
+      // A hold that came together with the interrupt must reach someone who closes it.
+      if (request.cancel(false) || request.isCompletedExceptionally()) {
+        throw e;
+      }
+      return request.join();
+    }
+  }
+
   private <R> R run(Op<R> op, Call<?, ?, R> call) {
     Loop.checkMayBlock();
     // Nothing but this thread depends on the future, so the event loop may complete it.

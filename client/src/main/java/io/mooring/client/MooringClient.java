@@ -44,6 +44,8 @@ public final class MooringClient implements AutoCloseable {
   private final Watches watches;
   private final LeaseKeeper keeper;
   private final ExactlyOnce exactlyOnce;
+  private final LatePuts latePuts;
+  private final Registry registry;
   private final AtomicReference<Session> shared = new AtomicReference<>();
 
   MooringClient(Settings settings) {
@@ -51,6 +53,8 @@ public final class MooringClient implements AutoCloseable {
     watches = new Watches(transport);
     keeper = new LeaseKeeper(transport);
     exactlyOnce = new ExactlyOnce(transport, keeper);
+    latePuts = new LatePuts(this);
+    registry = new Registry(this, new Registrar(this, keeper, settings.sessionTtlSeconds));
   }
 
   /**
@@ -241,6 +245,30 @@ public final class MooringClient implements AutoCloseable {
     return new Auth(transport);
   }
 
+  /** Returns the lock with a name, such as {@code /locks/report}, which must not be empty. */
+  public DistributedLock lock(String name) {
+    return semaphore(name, 1);
+  }
+
+  /**
+   * Returns a lock that admits several holders.
+   *
+   * @param permits at least 1. The number is not stored: each user waits by its own.
+   */
+  public DistributedLock semaphore(String name, int permits) {
+    return new DistributedLock(this, name, permits, null);
+  }
+
+  /** Returns the election with a name, such as {@code /elections/cron}, which must not be empty. */
+  public Election election(String name) {
+    return new Election(this, name, null);
+  }
+
+  /** Returns the registry of services. */
+  public Registry registry() {
+    return registry;
+  }
+
   /**
    * Ends all watches, revokes the leases of all sessions, waiting at most 2 s for that, and closes
    * the connections. Pending calls fail with {@code CLOSED}, or {@code OUTCOME_UNKNOWN} if they are
@@ -254,6 +282,10 @@ public final class MooringClient implements AutoCloseable {
   @Override
   public void close() {
     transport.closeAndWait();
+  }
+
+  LatePuts latePuts() {
+    return latePuts;
   }
 
   Transport transport() {

@@ -35,6 +35,8 @@ public final class MooringException extends RuntimeException {
     LIMIT_EXCEEDED,
     /** The session that the call depends on has ended. */
     SESSION_LOST,
+    /** The lock or the leadership that guards the operation is no longer held. */
+    NOT_HELD,
     /** The client, or the watch or cache, has been closed. */
     CLOSED,
     /** The thread was interrupted while it waited. Its interrupt flag is set. */

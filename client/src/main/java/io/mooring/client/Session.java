@@ -86,4 +86,9 @@ public final class Session implements AutoCloseable {
   public void close() {
     Loop.awaitClosed(closeAsync());
   }
+
+  /** A call has found that the lease does not exist, before the next renewal would. */
+  void markLost() {
+    lease.markLost();
+  }
 }

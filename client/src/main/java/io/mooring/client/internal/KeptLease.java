@@ -46,6 +46,7 @@ public final class KeptLease {
   private long retryNs;
   private int failures;
   private boolean finished;
+  private volatile boolean revokesWhenLost = true;
 
   KeptLease(LeaseKeeper keeper, long id, long ttlSeconds, long sentNs) {
     this.keeper = keeper;
@@ -136,6 +137,18 @@ public final class KeptLease {
     return transport.publish(revoked);
   }
 
+  /** Takes note that the cluster has said that the lease does not exist. */
+  public void markLost() {
+    change(State.LOST);
+    transport.loop.execute(this::step);
+  }
+
+  /** Leaves the lease to expire after a loss, for an owner that moves its keys to another. */
+  public KeptLease expiringWhenLost() {
+    revokesWhenLost = false;
+    return this;
+  }
+
   void closeNow() {
     state();
     change(State.CLOSED);
@@ -217,7 +230,11 @@ public final class KeptLease {
       transport.stats.sessionsLost.increment();
     }
     ended.complete(last);
-    revoke(0);
+    if (last == State.CLOSED || revokesWhenLost) {
+      revoke(0);
+    } else {
+      revoked.complete(null);
+    }
   }
 
   /** A new leader gives every lease its whole TTL again, so a lost one can outlive an outage. */

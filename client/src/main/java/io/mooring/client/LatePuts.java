@@ -1,0 +1,104 @@
+package io.mooring.client;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Deletes keys that come back after their owner has given them up.
+ *
+ * <p>A put that got no response may wait in a paused member, and be applied long after its
+ * repetition and the final delete. Its key would then block a lock, or advertise an instance, for
+ * as long as the session lives. So such a key stays watched until the session ends, after which the
+ * put fails for want of its lease.
+ */
+final class LatePuts {
+
+  /** One for each lost response. Beyond this, the oldest is the least likely to arrive. */
+  private static final int MAX_KEYS = 1024;
+
+  private final MooringClient client;
+  private final Steps steps;
+  private final Map<String, Watched> watched = new LinkedHashMap<>();
+
+  LatePuts(MooringClient client) {
+    this.client = client;
+    this.steps = new Steps(client.transport());
+  }
+
+  /** Deletes the key whenever it appears on the lease of this session. */
+  void undo(String key, Session session) {
+    steps.run(
+        () -> {
+          stop(key);
+          if (watched.size() == MAX_KEYS) {
+            stop(watched.keySet().iterator().next());
+          }
+          watched.put(key, new Watched(key, session));
+        });
+  }
+
+  /** Leaves a key alone again, because it has a new owner in this client. */
+  void forget(String key) {
+    steps.run(() -> stop(key));
+  }
+
+  private void stop(String key) {
+    Watched entry = watched.remove(key);
+    if (entry != null) {
+      entry.watching.close();
+      entry.session.removeListener(entry);
+    }
+  }
+
+  private final class Watched implements Consumer<Session.State> {
+    final String key;
+    final Session session;
+    final Steps.Watching watching;
+
+    Watched(String key, Session session) {
+      this.key = key;
+      this.session = session;
+      this.watching =
+          steps.watch(client, Watch.key(key).withListing(), this::changed, error -> end());
+      session.addListener(this);
+    }
+
+    @Override
+    public void accept(Session.State state) {
+      if (state.isFinal()) {
+        steps.run(this::end);
+      }
+    }
+
+    private void changed(WatchUpdate update) {
+      for (WatchEvent event : update.events()) {
+        if (event.type() == WatchEvent.Type.PUT && event.keyValue().lease() == session.leaseId()) {
+          delete(event.keyValue());
+        }
+      }
+    }
+
+    private void delete(KeyValue version) {
+      if (!equals(watched.get(key))) {
+        return;
+      }
+      steps.then(
+          client.execute(Txn.when(Compare.unchanged(version)).then(Delete.key(key))),
+          done -> {},
+          error -> {
+            if (Steps.isTransient(error)) {
+              steps.retry(() -> delete(version));
+            } else {
+              Steps.warn("cannot delete " + key + ", which stays until its session ends", error);
+            }
+          });
+    }
+
+    private void end() {
+      if (equals(watched.get(key))) {
+        stop(key);
+      }
+    }
+  }
+}

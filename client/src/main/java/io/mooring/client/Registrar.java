@@ -1,0 +1,288 @@
+package io.mooring.client;
+
+import static io.mooring.client.RegistryFormat.CONTROL;
+
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.internal.LeaseKeeper;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the registrations of one client in the store. It owns what they share: the lease, a watch
+ * of the control keys for each service, and the queue of {@link Publication}s that are due to be
+ * written.
+ *
+ * <p>The lease is not the client's shared one, which is revoked as soon as it counts as lost. After
+ * an outage the cluster still has the lease, and a revoke would take every instance away just as
+ * the consumers reconnect. Here the keys move to a new lease, and the old one expires empty.
+ *
+ * <p>All fields belong to {@link #steps}.
+ */
+final class Registrar {
+
+  /** Thousands of instances that return at once must not crowd out the application's calls. */
+  private static final int MAX_WRITES = 64;
+
+  /** A key is on an older lease only if all writes have failed since. */
+  private static final int REMEMBERED_LEASES = 16;
+
+  private final MooringClient client;
+  private final LeaseKeeper keeper;
+  private final long ttlSeconds;
+  private final Steps steps;
+  private final Map<String, Service> services = new HashMap<>();
+  private final Set<Publication> due = new LinkedHashSet<>();
+  private final Deque<Long> leases = new ArrayDeque<>();
+
+  private @Nullable Session session;
+  private boolean opening;
+  private int writes;
+  private boolean closed;
+  private long quietUntilNs = System.nanoTime();
+
+  Registrar(MooringClient client, LeaseKeeper keeper, long ttlSeconds) {
+    this.client = client;
+    this.keeper = keeper;
+    this.ttlSeconds = ttlSeconds;
+    this.steps = new Steps(client.transport());
+  }
+
+  CompletableFuture<Registration> register(ServiceInstance instance) {
+    CompletableFuture<Registration> made = new CompletableFuture<>();
+    CompletableFuture<Void> stored = new CompletableFuture<>();
+    Runnable withdraw = () -> steps.then(made, Registration::deregister, error -> {});
+    steps.run(
+        () -> {
+          if (closed) {
+            stored.completeExceptionally(
+                new MooringException(Reason.CLOSED, "the client is closed"));
+            return;
+          }
+          Service service = services.computeIfAbsent(instance.name(), Service::new);
+          Publication publication =
+              service.publications.computeIfAbsent(
+                  instance.id(), id -> new Publication(this, client, steps, instance));
+          if (publication.isOwned()) {
+            stored.completeExceptionally(
+                new MooringException(
+                    Reason.ALREADY_EXISTS,
+                    "this client has registered " + instance.name() + "/" + instance.id()));
+            return;
+          }
+          Registration registration = new Registration(this, publication, instance);
+          made.complete(registration);
+          publication.open(registration, instance, stored);
+          steps.then(stored, done -> {}, error -> withdraw.run());
+          failLate(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
+        });
+    return steps.handOver(stored.thenCompose(done -> made), withdraw);
+  }
+
+  CompletableFuture<Void> change(
+      Registration owner, Publication publication, UnaryOperator<ServiceInstance> change) {
+    CompletableFuture<Void> stored = new CompletableFuture<>();
+    steps.run(() -> publication.change(owner, change, stored));
+    failLate(stored, Reason.OUTCOME_UNKNOWN, "the change of a registration");
+    return client.transport().publish(stored);
+  }
+
+  CompletableFuture<Void> deregister(Registration owner, Publication publication) {
+    CompletableFuture<Void> removed = new CompletableFuture<>();
+    steps.run(() -> publication.close(owner, removed));
+    steps.after(client.transport().timeout().toNanos(), removed, () -> removed.complete(null));
+    return client.transport().publish(removed.exceptionally(error -> null));
+  }
+
+  private void failLate(CompletableFuture<Void> stored, Reason reason, String what) {
+    steps.after(
+        client.transport().timeout().toNanos(),
+        stored,
+        () ->
+            stored.completeExceptionally(
+                new MooringException(reason, "no member has confirmed " + what + " in time")));
+  }
+
+  /** Queues a publication for a write. */
+  void schedule(Publication publication) {
+    due.add(publication);
+    pump();
+  }
+
+  void writeReturned() {
+    writes--;
+    pump();
+  }
+
+  /** Forgets a publication whose keys are gone. */
+  void remove(Publication publication) {
+    due.remove(publication);
+    Service service = services.get(publication.name());
+    if (service != null
+        && service.publications.remove(publication.id(), publication)
+        && service.publications.isEmpty()) {
+      services.remove(publication.name());
+      service.controlKeys.close();
+    }
+  }
+
+  /** Logs at most once a minute, since one cause hits all instances at each attempt. */
+  void warnRefused(String key, MooringException error) {
+    long nowNs = System.nanoTime();
+    if (nowNs - quietUntilNs >= 0) {
+      quietUntilNs = nowNs + TimeUnit.MINUTES.toNanos(1);
+      Steps.warn("cannot keep " + key + " registered; trying again", error);
+    }
+  }
+
+  boolean ownsLease(long leaseId) {
+    return leases.contains(leaseId);
+  }
+
+  private void pump() {
+    while (writes < MAX_WRITES && !due.isEmpty()) {
+      Iterator<Publication> next = due.iterator();
+      Publication publication = next.next();
+      next.remove();
+      if (closed) {
+        publication.refused(new MooringException(Reason.CLOSED, "the client is closed"));
+      } else if (start(publication)) {
+        writes++;
+      }
+    }
+  }
+
+  /** Begins a write, unless the lease or the control keys are missing. Their arrival repeats it. */
+  private boolean start(Publication publication) {
+    if (!publication.isOwned()) {
+      return publication.delete();
+    }
+    if (session == null) {
+      open();
+      return false;
+    }
+    Service service = services.get(publication.name());
+    return service != null
+        && service.listed
+        && publication.put(session, service.controls.get(publication.id()));
+  }
+
+  private void open() {
+    if (opening) {
+      return;
+    }
+    opening = true;
+    steps.then(
+        keeper.open(ttlSeconds).thenApply(lease -> new Session(lease.expiringWhenLost())),
+        opened -> {
+          opening = false;
+          session = opened;
+          leases.addFirst(opened.leaseId());
+          if (leases.size() > REMEMBERED_LEASES) {
+            leases.removeLast();
+          }
+          steps.then(opened.ended(), state -> sessionEnded(opened, state), error -> {});
+          all().forEach(Publication::rewrite);
+        },
+        error -> {
+          closed |= error.reason() == Reason.CLOSED;
+          if (!Steps.isTransient(error)) {
+            all().forEach(publication -> publication.refused(error));
+          }
+          if (!closed) {
+            steps.retry(
+                () -> {
+                  opening = false;
+                  all().forEach(Publication::rewrite);
+                });
+          }
+        });
+  }
+
+  private void sessionEnded(Session ended, Session.State state) {
+    if (!ended.equals(session)) {
+      return;
+    }
+    closed |= state == Session.State.CLOSED;
+    session = null;
+    all().forEach(Publication::rewrite);
+  }
+
+  /** A put has found that the lease is gone, before the next renewal would. */
+  void leaseIsGone(Session gone) {
+    gone.markLost();
+    sessionEnded(gone, Session.State.LOST);
+  }
+
+  private List<Publication> all() {
+    return services.values().stream().flatMap(it -> it.publications.values().stream()).toList();
+  }
+
+  /** This client's instances of one service, and the control keys of that service. */
+  private final class Service {
+    final String name;
+    final Map<String, Publication> publications = new HashMap<>();
+    final Map<String, String> controls = new HashMap<>();
+    Steps.Watching controlKeys;
+    boolean listed;
+
+    Service(String name) {
+      this.name = name;
+      this.controlKeys = watch();
+    }
+
+    private Steps.Watching watch() {
+      Watch all = Watch.prefix(RegistryFormat.prefix(CONTROL, name)).withListing();
+      return steps.watch(client, all, this::changed, this::failed);
+    }
+
+    private void changed(WatchUpdate update) {
+      int prefixLength = RegistryFormat.prefix(CONTROL, name).length();
+      for (WatchEvent event : update.events()) {
+        String id = event.key().toString().substring(prefixLength);
+        if (event.type() == WatchEvent.Type.PUT) {
+          controls.put(id, event.keyValue().value().toString());
+        } else {
+          controls.remove(id);
+        }
+        Publication publication = publications.get(id);
+        if (listed && publication != null) {
+          publication.rewrite();
+        }
+      }
+      if (!listed) {
+        listed = true;
+        List.copyOf(publications.values()).forEach(Publication::rewrite);
+      }
+    }
+
+    private void failed(MooringException error) {
+      listed = false;
+      controls.clear();
+      closed |= error.reason() == Reason.CLOSED;
+      MooringException explained =
+          new MooringException(
+              error.reason(),
+              "cannot watch " + RegistryFormat.prefix(CONTROL, name) + ": " + error.getMessage(),
+              error);
+      List.copyOf(publications.values()).forEach(publication -> publication.refused(explained));
+      if (!closed) {
+        steps.retry(
+            () -> {
+              if (equals(services.get(name))) {
+                controlKeys = watch();
+              }
+            });
+      }
+    }
+  }
+}

@@ -1,0 +1,112 @@
+package io.mooring.client;
+
+import static io.mooring.client.RegistryFormat.SERVING;
+import static io.mooring.client.RegistryFormat.STANDBY;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Registers the instances of services, and finds them. Each client has one, which ends with it.
+ *
+ * <p>An instance that takes traffic is the key {@code /services/NAME/ID}, in a format that Kratos
+ * and etcd's Go resolver read and write. To register, a user must be allowed to read and write
+ * {@code /services/NAME/} and {@code /mooring/registry/standby/NAME/}, and to read {@code
+ * /mooring/registry/control/NAME/}. To discover, reading the first is enough.
+ *
+ * <p>A method that takes the name of a service throws {@link IllegalArgumentException} if it is
+ * empty, or contains {@code /} or a control character.
+ */
+public final class Registry {
+
+  private final MooringClient client;
+  private final Registrar registrar;
+
+  Registry(MooringClient client, Registrar registrar) {
+    this.client = client;
+    this.registrar = registrar;
+  }
+
+  /**
+   * Publishes an instance until the registration or the client is closed. If the process dies, the
+   * instance expires after {@link ClientBuilder#sessionTtl}; all instances of a client share one
+   * lease. An instance that another process has registered under the same id is replaced.
+   *
+   * <p>The future completes when the instance is stored. If it fails or is cancelled, the instance
+   * is withdrawn. It fails with {@code ALREADY_EXISTS} if this client has an open registration with
+   * the same name and id.
+   */
+  public CompletableFuture<Registration> register(ServiceInstance instance) {
+    return registrar.register(Objects.requireNonNull(instance, "instance"));
+  }
+
+  /** Starts to follow the instances of a service that are up. The service need not exist yet. */
+  public Discovery discover(String name) {
+    return discover(name, instances -> {});
+  }
+
+  /**
+   * Starts to follow a service, and calls a listener with the first list, even if it is empty, and
+   * with each changed one, one call at a time. While it blocks, this discovery does not advance.
+   * What it throws is logged.
+   */
+  public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
+    return new Discovery(client, checkName(name), Objects.requireNonNull(listener, "listener"));
+  }
+
+  /** Reads the sorted names of all services that have an instance, of any status. */
+  public CompletableFuture<List<String>> services() {
+    Get serving = Get.prefix(SERVING).keysOnly();
+    Get standby = Get.prefix(STANDBY).keysOnly();
+    return client
+        .execute(Txn.of(serving, standby))
+        .thenApply(
+            done -> {
+              SortedSet<String> names = new TreeSet<>();
+              addNames(SERVING, done.result(serving), names);
+              addNames(STANDBY, done.result(standby), names);
+              return List.copyOf(names);
+            });
+  }
+
+  /**
+   * Reads the instances of a service, of any status, sorted by id. A key that holds no instance is
+   * logged and left out.
+   */
+  public CompletableFuture<List<ServiceInstance>> instances(String name) {
+    Get serving = Get.prefix(RegistryFormat.prefix(SERVING, checkName(name)));
+    Get standby = Get.prefix(RegistryFormat.prefix(STANDBY, name));
+    return client
+        .execute(Txn.of(serving, standby))
+        .thenApply(
+            done -> {
+              List<ServiceInstance> instances = new ArrayList<>();
+              addInstances(SERVING, done.result(serving), instances);
+              addInstances(STANDBY, done.result(standby), instances);
+              instances.sort(Comparator.comparing(ServiceInstance::id));
+              return List.copyOf(instances);
+            });
+  }
+
+  private static void addNames(String directory, GetResult keys, SortedSet<String> names) {
+    for (KeyValue found : keys.keyValues()) {
+      RegistryFormat.serviceOf(directory, found.key()).ifPresent(names::add);
+    }
+  }
+
+  private static void addInstances(String directory, GetResult keys, List<ServiceInstance> into) {
+    for (KeyValue found : keys.keyValues()) {
+      RegistryFormat.read(directory, found).ifPresent(into::add);
+    }
+  }
+
+  private static String checkName(String name) {
+    return ServiceInstance.checkSegment("a service name", name);
+  }
+}

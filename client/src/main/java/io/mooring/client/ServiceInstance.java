@@ -1,0 +1,269 @@
+package io.mooring.client;
+
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One running copy of a service, as the {@link Registry} stores it. Immutable.
+ *
+ * <pre>{@code
+ * ServiceInstance.builder("pay", "http://10.0.0.7:8080").zone("eu-1").build()
+ * }</pre>
+ */
+public final class ServiceInstance {
+  /** Whether an instance takes traffic. Only those that are {@link #UP} are discovered. */
+  public enum Status {
+    /** Takes traffic. */
+    UP,
+    /** Runs, but is not ready yet. */
+    STARTING,
+    /** Runs, but is not healthy. */
+    DOWN,
+    /** Was taken out of service on purpose. */
+    DRAINED
+  }
+
+  static final String WEIGHT = "weight";
+  private static final String ZONE = "zone";
+  private static final String DEFAULT_WEIGHT = "100";
+
+  private final String name;
+  private final String id;
+  private final String version;
+  private final List<URI> endpoints;
+  private final Map<String, String> metadata;
+  private final int weight;
+  private final Status status;
+
+  private ServiceInstance(Builder builder) {
+    name = builder.name;
+    endpoints = List.copyOf(builder.endpoints);
+    id = builder.id != null ? builder.id : address();
+    version = builder.version;
+    metadata = Collections.unmodifiableMap(new TreeMap<>(builder.metadata));
+    weight = Integer.parseInt(metadata.getOrDefault(WEIGHT, DEFAULT_WEIGHT));
+    status = builder.status;
+  }
+
+  /**
+   * Begins an instance that is {@link Status#UP} and has weight 100.
+   *
+   * @param name the name of the service: not empty, without {@code /} or control characters
+   * @param endpoint the main endpoint, a URL with scheme, host and port, such as {@code
+   *     grpc://10.0.0.7:9000}
+   * @throws IllegalArgumentException if either is malformed
+   */
+  public static Builder builder(String name, String endpoint) {
+    return new Builder(name).endpoint(endpoint);
+  }
+
+  /** Begins a changed copy of this instance. */
+  public Builder toBuilder() {
+    Builder builder = new Builder(name);
+    builder.id = id;
+    builder.version = version;
+    builder.endpoints.addAll(endpoints);
+    builder.metadata.putAll(metadata);
+    builder.status = status;
+    return builder;
+  }
+
+  /** The name of the service. */
+  public String name() {
+    return name;
+  }
+
+  /** What tells this instance from the others of its service; by default {@code host:port}. */
+  public String id() {
+    return id;
+  }
+
+  /** The version of the service's software; empty if none was given. */
+  public String version() {
+    return version;
+  }
+
+  /** One URL for each port, the main one first. Never empty. */
+  public List<URI> endpoints() {
+    return endpoints;
+  }
+
+  /** The first endpoint with this scheme, such as {@code grpc}, whatever its case. */
+  public Optional<URI> endpoint(String scheme) {
+    return endpoints.stream().filter(url -> url.getScheme().equalsIgnoreCase(scheme)).findFirst();
+  }
+
+  /** The host of the main endpoint; an IPv6 address comes without brackets. */
+  public String host() {
+    String host = endpoints.get(0).getHost();
+    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+  }
+
+  /** The port of the main endpoint. */
+  public int port() {
+    return endpoints.get(0).getPort();
+  }
+
+  /** All metadata, sorted by key. It includes {@code weight}, and {@code zone} if there is one. */
+  public Map<String, String> metadata() {
+    return metadata;
+  }
+
+  /** This instance's share of the traffic, relative to the other weights. At least 1. */
+  public int weight() {
+    return weight;
+  }
+
+  /** The zone, such as a data centre, in which the instance runs. */
+  public Optional<String> zone() {
+    return Optional.ofNullable(metadata.get(ZONE));
+  }
+
+  /** Whether the instance takes traffic. */
+  public Status status() {
+    return status;
+  }
+
+  /** The main endpoint as {@code host:port}. */
+  String address() {
+    return endpoints.get(0).getHost() + ":" + port();
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ServiceInstance that
+        && name.equals(that.name)
+        && id.equals(that.id)
+        && version.equals(that.version)
+        && endpoints.equals(that.endpoints)
+        && metadata.equals(that.metadata)
+        && status == that.status;
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(name, id, version, endpoints, metadata, status);
+  }
+
+  @Override
+  public String toString() {
+    return name + "/" + id + " " + status + " " + endpoints + " " + metadata;
+  }
+
+  /** Returns {@code text} if it can be one segment of a key. */
+  static String checkSegment(String what, String text) {
+    if (!isSegment(text)) {
+      throw new IllegalArgumentException(
+          what + " must not be empty, nor contain '/' or control characters: \"" + text + "\"");
+    }
+    return text;
+  }
+
+  static boolean isSegment(String text) {
+    return !text.isEmpty() && text.chars().noneMatch(c -> c == '/' || Character.isISOControl(c));
+  }
+
+  /** Returns the weight that {@code text} names, or 0 if it names none. */
+  static int parseWeight(String text) {
+    try {
+      return Math.max(0, Integer.parseInt(text));
+    } catch (NumberFormatException e) {
+      return 0;
+    }
+  }
+
+  /**
+   * Collects the fields of an instance. Not thread-safe. Each method throws {@link
+   * IllegalArgumentException} for a malformed argument.
+   */
+  public static final class Builder {
+    private final String name;
+    private final List<URI> endpoints = new ArrayList<>();
+    private final Map<String, String> metadata = new TreeMap<>();
+    private @Nullable String id;
+    private String version = "";
+    private Status status = Status.UP;
+
+    private Builder(String name) {
+      this.name = checkSegment("a service name", name);
+      // Always stored, because frameworks differ in the weight that they assume for none.
+      metadata.put(WEIGHT, DEFAULT_WEIGHT);
+    }
+
+    /** Sets the id: not empty, without {@code /} or control characters. */
+    public Builder id(String id) {
+      this.id = checkSegment("an instance id", id);
+      return this;
+    }
+
+    /** Sets the version of the service's software. */
+    public Builder version(String version) {
+      this.version = Objects.requireNonNull(version, "version");
+      return this;
+    }
+
+    /** Adds a further endpoint: a URL with scheme, host and port. */
+    public Builder endpoint(String url) {
+      URI parsed = URI.create(url);
+      if (parsed.getScheme() == null
+          || parsed.getHost() == null
+          || parsed.getPort() < 1
+          || parsed.getPort() > 65_535) {
+        throw new IllegalArgumentException(
+            "an endpoint needs a scheme, a host name or address, and a port from 1 to 65535,"
+                + " as in http://10.0.0.7:8080: \""
+                + url
+                + "\"");
+      }
+      endpoints.add(parsed);
+      return this;
+    }
+
+    /**
+     * Sets one entry of the metadata. The keys {@code weight} and {@code zone} are those of {@link
+     * #weight} and {@link #zone}; {@code tags} is reserved for a comma-separated list.
+     */
+    public Builder metadata(String key, String value) {
+      Objects.requireNonNull(value, "value");
+      if (key.equals(WEIGHT) && parseWeight(value) == 0) {
+        throw new IllegalArgumentException("a weight must be an integer of at least 1: " + value);
+      }
+      metadata.put(key, value);
+      return this;
+    }
+
+    /** Sets these entries of the metadata, and keeps the others. */
+    public Builder metadata(Map<String, String> entries) {
+      entries.forEach(this::metadata);
+      return this;
+    }
+
+    /** Sets the relative share of the traffic, at least 1. For no traffic, set a status. */
+    public Builder weight(int weight) {
+      return metadata(WEIGHT, Integer.toString(weight));
+    }
+
+    /** Sets the zone. */
+    public Builder zone(String zone) {
+      return metadata(ZONE, zone);
+    }
+
+    /** Sets the status. */
+    public Builder status(Status status) {
+      this.status = Objects.requireNonNull(status, "status");
+      return this;
+    }
+
+    /** Makes the instance. The builder can be used again. */
+    public ServiceInstance build() {
+      return new ServiceInstance(this);
+    }
+  }
+}

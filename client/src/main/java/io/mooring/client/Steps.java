@@ -1,0 +1,171 @@
+package io.mooring.client;
+
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.internal.Backoff;
+import io.mooring.client.internal.Transport;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the steps of one recipe in order and one at a time, so that its state needs no lock:
+ * responses, events of watches and timers all arrive as steps. No step blocks, and no code of the
+ * application runs in one.
+ */
+final class Steps {
+
+  private static final System.Logger LOG = System.getLogger(Steps.class.getPackageName());
+
+  /** After so long without a retry, the backoff begins anew. It exceeds the longest backoff. */
+  private static final long CALM_NS = TimeUnit.SECONDS.toNanos(5);
+
+  private final Transport transport;
+  private final Executor mailbox;
+  private int retries;
+  private long lastRetryNs;
+
+  Steps(Transport transport) {
+    this.transport = transport;
+    this.mailbox = transport.newMailbox();
+  }
+
+  /** Whether a call that may be repeated should be. */
+  static boolean isTransient(MooringException error) {
+    return error.reason() == Reason.UNAVAILABLE
+        || error.reason() == Reason.OUTCOME_UNKNOWN
+        || error.reason() == Reason.LIMIT_EXCEEDED;
+  }
+
+  /** Logs one line; keys in it are text of strangers. */
+  static void warn(String what, Exception why) {
+    String line = what + ": " + why.getMessage();
+    LOG.log(System.Logger.Level.WARNING, line.replaceAll("\\p{Cntrl}", "?"));
+  }
+
+  void run(Runnable step) {
+    mailbox.execute(step);
+  }
+
+  /** Runs one of two steps when a future is done. */
+  <T extends @Nullable Object> void then(
+      CompletableFuture<T> future, Consumer<T> onResult, Consumer<MooringException> onError) {
+    var unused =
+        future.whenComplete(
+            (result, error) ->
+                run(
+                    () -> {
+                      if (error == null) {
+                        onResult.accept(result);
+                      } else if (Transport.unwrap(error) instanceof MooringException failure) {
+                        onError.accept(failure);
+                      } else {
+                        onError.accept(new MooringException(Reason.REFUSED, "" + error, error));
+                      }
+                    }));
+  }
+
+  /** Runs a step after a delay. If {@code unless} is done first, the timer is dropped at once. */
+  void after(long delayNs, CompletableFuture<?> unless, Runnable step) {
+    CompletableFuture<Boolean> due =
+        new CompletableFuture<Boolean>().completeOnTimeout(true, delayNs, TimeUnit.NANOSECONDS);
+    var unusedDrop = unless.whenComplete((result, error) -> due.complete(false));
+    var unusedRun =
+        due.thenAccept(
+            isDue -> {
+              if (isDue) {
+                run(step);
+              }
+            });
+  }
+
+  /** Runs a step after a backoff that grows while retries follow each other. */
+  void retry(Runnable step) {
+    long nowNs = System.nanoTime();
+    retries = retries == 0 || nowNs - lastRetryNs > CALM_NS ? 1 : Math.min(retries + 1, 100);
+    lastRetryNs = nowNs;
+    after(Backoff.delayNs(retries), new CompletableFuture<>(), step);
+  }
+
+  /**
+   * Returns the application's future for something that it must close.
+   *
+   * @param abandon runs, perhaps twice, if the application ends the future before it has the result
+   */
+  <T> CompletableFuture<T> handOver(CompletableFuture<T> source, Runnable abandon) {
+    CompletableFuture<T> handed = new CompletableFuture<>();
+    var unusedResult =
+        source.whenComplete(
+            (result, error) ->
+                transport
+                    .newMailbox()
+                    .execute(
+                        () -> {
+                          if (error != null) {
+                            handed.completeExceptionally(Transport.unwrap(error));
+                          } else if (!handed.complete(result)) {
+                            abandon.run();
+                          }
+                        }));
+    var unusedEnd =
+        handed.whenComplete(
+            (result, error) -> {
+              if (!source.isDone()) {
+                abandon.run();
+              }
+            });
+    return handed;
+  }
+
+  /** Starts a watch whose updates and end are steps. Call it in a step. */
+  Watching watch(
+      MooringClient client,
+      Watch watch,
+      Consumer<WatchUpdate> onUpdate,
+      Consumer<MooringException> onError) {
+    return new Watching(client, watch, onUpdate, onError);
+  }
+
+  /** A watch of which no step runs after the one that closes it. */
+  final class Watching implements WatchListener {
+    private final Consumer<WatchUpdate> onUpdate;
+    private final Consumer<MooringException> onError;
+    private final Watcher watcher;
+    private boolean closed;
+
+    private Watching(
+        MooringClient client,
+        Watch watch,
+        Consumer<WatchUpdate> onUpdate,
+        Consumer<MooringException> onError) {
+      this.onUpdate = onUpdate;
+      this.onError = onError;
+      this.watcher = client.watch(watch, this);
+    }
+
+    @Override
+    public void onUpdate(WatchUpdate update) {
+      runIfOpen(() -> onUpdate.accept(update));
+    }
+
+    @Override
+    public void onError(MooringException error) {
+      runIfOpen(() -> onError.accept(error));
+    }
+
+    private void runIfOpen(Runnable step) {
+      run(
+          () -> {
+            if (!closed) {
+              step.run();
+            }
+          });
+    }
+
+    void close() {
+      closed = true;
+      watcher.close();
+    }
+  }
+}
