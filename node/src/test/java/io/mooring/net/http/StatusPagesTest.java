@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -186,7 +187,24 @@ class StatusPagesTest {
   void aMalformedPathIsRefused() {
     assertThat(send("GET", "/%rootless")).startsWith("HTTP/1.1 400");
     assertThat(send("GET", "?health")).startsWith("HTTP/1.1 400");
+    assertThat(send("POST", "/v3/%zz")).startsWith("HTTP/1.1 400");
+    assertThat(send("GET", "*")).startsWith("HTTP/1.1 400");
     assertThat(send("GET", "/health%2")).startsWith("HTTP/1.1 400");
+  }
+
+  @Test
+  void aQuestionAboutTheWholeServerIsAnswered() {
+    assertThat(send("OPTIONS", "*")).startsWith("HTTP/1.1 200");
+  }
+
+  @Test
+  void theGatewayHasOnlyThePathsBelowItsPrefixesAsTheyAreSent() {
+    for (String path : List.of("/v3", "/v3beta", "/v3x/kv/range", "/x/../v3/kv/range")) {
+      assertAnswer(send("POST", path), 404, "404 page not found\n");
+    }
+    for (String path : List.of("/v3/", "/v3beta/", "/v3//kv/range", "/v3/kv/%72ange")) {
+      assertAnswer(send("POST", path), 404, "{\"code\":5,\"message\":\"Not Found\"}");
+    }
   }
 
   @Test
