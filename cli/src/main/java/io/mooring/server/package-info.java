@@ -1,4 +1,7 @@
-/** The entry point of {@code mooring.jar}. Start scripts name it, so it stays in this package. */
+/**
+ * The entry point of {@code mooring.jar}. Start scripts name it, so it stays in this package. Its
+ * classes are internal.
+ */
 @NullMarked
 package io.mooring.server;
 

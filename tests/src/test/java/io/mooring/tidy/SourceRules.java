@@ -39,7 +39,8 @@ final class SourceRules {
       Ban.of(
           "io\\.vertx\\.([a-z]+\\.)*(impl|internal|spi\\.transport)\\.|\"handler\"",
           "a class of the package net.vertx",
-          "/io/mooring/(net/vertx|tidy)/|^client/.*/(VertxInternals|ClusterManagerProvider)\\.java$");
+          "/io/mooring/(net/vertx|tidy)/"
+              + "|^client/.*/(VertxInternals|ClusterManagerProvider)\\.java$");
 
   private static final Pattern COMMENT_OR_LITERAL =
       Pattern.compile(

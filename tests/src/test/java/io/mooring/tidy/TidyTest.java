@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 class TidyTest {
 
+  private static final Pattern INTERNAL = Pattern.compile("(?i)\\* .*\\binternal\\b");
   private static final Map<String, String> SOURCES = new TreeMap<>();
 
   @BeforeAll
@@ -42,6 +44,20 @@ class TidyTest {
   void noPackageUsesOneThatIsNotBelowIt() {
     assertThat(mainSources()).hasSizeGreaterThan(500);
     assertThat(new ImportRules(ImportRules.LAYERS).check(mainSources())).isEmpty();
+  }
+
+  @Test
+  void everyPackageIsSupportedOrSaysThatItIsInternal() {
+    Set<String> silent = new TreeSet<>();
+    for (String file : mainSources().keySet()) {
+      String directory = file.substring(0, file.lastIndexOf('/'));
+      String name = directory.replaceFirst(".*/src/main/java/", "").replace('/', '.');
+      String info = SOURCES.getOrDefault(directory + "/package-info.java", "");
+      if (!PublishedApiTest.SUPPORTED.contains(name) && !INTERNAL.matcher(info).find()) {
+        silent.add(name);
+      }
+    }
+    assertThat(silent).isEmpty();
   }
 
   private static Map<String, String> mainSources() {

@@ -4,6 +4,8 @@
  *
  * <p>All types are immutable and safe on any thread. This package does not map errors to gRPC or
  * HTTP statuses; {@code io.mooring.net.grpc.StatusMapper} does.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.api.error;
