@@ -43,6 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the raft loop once it is open.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 final class FrameChannel {
 
   private static final Logger LOG = LoggerFactory.getLogger(FrameChannel.class);

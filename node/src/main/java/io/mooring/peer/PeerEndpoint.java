@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
  * The server side of the peer network. It serves the gRPC calls of other members on the peer loop,
  * where its listeners run, and passes the connections for Raft messages on to the raft loop.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   /** Deadline of a request that has none of its own; the same as for requests of clients. */
@@ -68,7 +69,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   private static boolean isUpgrade(HttpServerRequest request) {
     return request.version() == HttpVersion.HTTP_1_1
-        && request.method() == HttpMethod.GET
+        && request.method().equals(HttpMethod.GET)
         && (FrameChannel.PATH.equals(request.uri()) || isReverse(request))
         && request.headers().contains(HttpHeaders.UPGRADE, FrameChannel.PROTOCOL, true)
         && request.headers().contains(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE, true);

@@ -42,6 +42,7 @@ import org.slf4j.event.Level;
  *
  * Any thread, except where noted.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class ClientConnections {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);

@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * Any thread.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class ConnectionAcceptor {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionAcceptor.class);

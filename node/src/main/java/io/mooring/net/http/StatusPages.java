@@ -96,7 +96,7 @@ public final class StatusPages {
               HttpServerRequest request = context.request();
               if (!path.equals(request.path())) {
                 context.next();
-              } else if (request.method() != HttpMethod.GET) {
+              } else if (!request.method().equals(HttpMethod.GET)) {
                 context.response().putHeader("Allow", "GET");
                 respond(context, 405, TEXT, "Method Not Allowed\n");
               } else {

@@ -51,6 +51,7 @@ import org.slf4j.LoggerFactory;
  *   CLOSED      also after an error, when the client has left, and 7 s after shutDown
  * </pre>
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class ServerConnection extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
 

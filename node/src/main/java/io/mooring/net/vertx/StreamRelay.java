@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Frames cross in a task of their own, because neither side expects a frame while it writes one.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   /** Headers that one exchange passes on. A client can send 16 KiB of them in a few bytes. */
   private static final int MAX_HEADER_BYTES = 4 << 20;

@@ -1,7 +1,6 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.etcdserverpb.Member.Builder;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.Command;
@@ -207,7 +206,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   private Command founding() {
     FoundCluster.Builder found = FoundCluster.newBuilder();
     for (long id = 1; id <= world.settings.voters(); id++) {
-      Builder founder = io.mooring.api.etcdserverpb.Member.newBuilder().setID(id);
+      var founder = io.mooring.api.etcdserverpb.Member.newBuilder().setID(id);
       found.addMembers(founder.addPeerURLs(World.peerUrl(id)));
     }
     return Command.newBuilder().setFoundCluster(found).build();
