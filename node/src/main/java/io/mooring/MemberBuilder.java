@@ -4,7 +4,6 @@ import io.mooring.base.Resources;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.ConfigException;
 import io.mooring.config.GuestSettings;
-import io.mooring.member.FatalReason;
 import io.mooring.member.GuestMember;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the settings of a {@link MooringMember}. {@link #set} takes every flag of the server by
@@ -34,7 +34,7 @@ public final class MemberBuilder {
   private final Map<String, String> flags = new LinkedHashMap<>();
   private long memoryBytes = Math.min(DEFAULT_MEMORY_BYTES, Resources.PROCESS.heapBytes());
   private int eventLoops = 1;
-  private Consumer<? super MemberException> onFatal = fault -> {};
+  private @Nullable Consumer<? super MemberException> onFatal;
   private Runnable onRemoved = () -> {};
 
   MemberBuilder() {}
@@ -280,7 +280,7 @@ public final class MemberBuilder {
    * runs once, on a thread of its own. It may block, start the member again, or end the process. A
    * fault during the start fails the start instead.
    *
-   * @param callback gets the reason; by default nothing happens
+   * @param callback gets the reason; without one, {@link MooringMember#close} throws it
    * @return this builder
    */
   public MemberBuilder onFatal(Consumer<? super MemberException> callback) {
@@ -371,17 +371,21 @@ public final class MemberBuilder {
   MemberBuilder copy() {
     MemberBuilder copy = new MemberBuilder();
     copy.flags.putAll(flags);
-    return copy.memoryBudget(memoryBytes)
-        .eventLoops(eventLoops)
-        .onFatal(onFatal)
-        .onRemoved(onRemoved);
+    copy.onFatal = onFatal;
+    return copy.memoryBudget(memoryBytes).eventLoops(eventLoops).onRemoved(onRemoved);
+  }
+
+  boolean handlesFaults() {
+    return onFatal != null;
   }
 
   GuestMember.Listener listener() {
     return new GuestMember.Listener() {
       @Override
-      public void failed(FatalReason reason, Throwable cause) {
-        onFatal.accept(new MemberException(reason.text(), cause));
+      public void failed(GuestMember.Fault fault) {
+        if (onFatal != null) {
+          onFatal.accept(MemberException.of(fault));
+        }
       }
 
       @Override

@@ -60,6 +60,10 @@ public final class MemberConfig {
     return given.copy();
   }
 
+  boolean handlesFaults() {
+    return given.handlesFaults();
+  }
+
   GuestMember newMember() {
     return new GuestMember(settings, resources, given.listener());
   }

@@ -1,5 +1,6 @@
 package io.mooring;
 
+import io.mooring.member.GuestMember;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,5 +13,9 @@ public final class MemberException extends RuntimeException {
 
   MemberException(String message, @Nullable Throwable cause) {
     super(message, cause);
+  }
+
+  static MemberException of(GuestMember.Fault fault) {
+    return new MemberException(fault.reason().text(), fault.cause());
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A member of a Mooring cluster that runs inside this program. It is the same member as that of the
@@ -30,6 +31,7 @@ public final class MooringMember implements AutoCloseable {
 
   private final MemberConfig config;
   private final GuestMember member;
+  private final AtomicBoolean faultThrown = new AtomicBoolean();
 
   private MooringMember(MemberConfig config) {
     this.config = config;
@@ -99,6 +101,12 @@ public final class MooringMember implements AutoCloseable {
   }
 
   private static MemberException startFailure(Throwable failure) {
+    if (failure instanceof LinkageError) {
+      return new MemberException(
+          "the member cannot start, since a library is missing or has another version than it needs, such as Netty 4.1 instead of 4.2: "
+              + failure,
+          failure);
+    }
     return failure instanceof StartException || failure instanceof ConfigException
         ? new MemberException(String.valueOf(failure.getMessage()), failure.getCause())
         : new MemberException("the member cannot start: " + failure, failure);
@@ -195,12 +203,14 @@ public final class MooringMember implements AutoCloseable {
 
   /**
    * Stops this member, and waits until its threads have ended and its files and ports are closed.
-   * Calls in progress have 7 s to end, and a leader hands its office to another member. A temporary
-   * data directory is deleted. The member stays a part of its cluster.
+   * Calls in progress have 7 s to end, and a leader transfers leadership to another member. A
+   * temporary data directory is deleted. The member stays a part of its cluster.
    *
    * <p>An interrupt does not end the wait. Further calls only wait.
    *
-   * @throws MemberException if something could not be closed; all the rest is closed nevertheless
+   * @throws MemberException if something could not be closed, or the member has met a fatal fault
+   *     for which it had no {@linkplain MemberBuilder#onFatal callback}; all the rest is closed
+   *     nevertheless
    */
   @Override
   public void close() {
@@ -208,6 +218,10 @@ public final class MooringMember implements AutoCloseable {
       member.close(true);
     } catch (RuntimeException e) {
       throw new MemberException("closing the member: " + e.getMessage(), e);
+    }
+    GuestMember.Fault fault = member.fault();
+    if (fault != null && !config.handlesFaults() && faultThrown.compareAndSet(false, true)) {
+      throw MemberException.of(fault);
     }
   }
 

@@ -156,11 +156,7 @@ class MooringMemberTest {
     try (MooringMember member =
             small("doomed").dataDir(directory).onFatal(fault::complete).start();
         RawClient client = client(member)) {
-      // The log cannot go on to another segment.
-      Path log = directory.resolve("member/log");
-      Files.move(log, directory.resolve("elsewhere"));
-      String value = "x".repeat(500_000);
-      await().pollInterval(Duration.ofMillis(1)).until(() -> !put(client, "k", value).ok());
+      breakLog(client);
 
       assertThat(fault.get(1, TimeUnit.MINUTES))
           .hasMessageContaining("log")
@@ -170,11 +166,49 @@ class MooringMemberTest {
       assertThat(Leftovers.openFiles()).noneMatch(file -> file.startsWith(directory.toString()));
       await().until(() -> threadsOf("doomed").isEmpty());
 
-      Files.move(directory.resolve("elsewhere"), log);
+      Files.move(directory.resolve("elsewhere"), directory.resolve("member/log"));
       try (MooringMember again = MooringMember.start(member.config());
           RawClient other = client(again)) {
         put(other, "k", "v").value();
       }
+    }
+  }
+
+  /** Writes until the log needs another segment, for which it finds no directory. */
+  private void breakLog(RawClient client) throws IOException {
+    Files.move(directory.resolve("member/log"), directory.resolve("elsewhere"));
+    String value = "x".repeat(500_000);
+    await().pollInterval(Duration.ofMillis(1)).until(() -> !put(client, "k", value).ok());
+  }
+
+  @Test
+  void withoutACallbackCloseThrowsTheFaultOnce() throws Exception {
+    try (MooringMember member = small("silent").dataDir(directory).start();
+        RawClient client = client(member)) {
+      breakLog(client);
+
+      assertThatThrownBy(member::close)
+          .isInstanceOf(MemberException.class)
+          .hasCauseInstanceOf(LogException.class);
+    }
+  }
+
+  @Test
+  void aStartThatWaitsForItsDiscoveryCanBeCanceled() {
+    try (MooringMember registry = small("registry").start();
+        RawClient client = client(registry)) {
+      long revision =
+          put(client, "/_etcd/registry/t/_config/size", "3").value().getHeader().getRevision();
+      CompletableFuture<MooringMember> starting =
+          small("seeker")
+              .set("discovery-token", "t")
+              .set("discovery-endpoints", registry.clientUrls().get(0).toString())
+              .startAsync();
+      await().until(() -> status(client).getHeader().getRevision() > revision);
+
+      starting.cancel(false);
+
+      await().until(() -> threadsOf("seeker").isEmpty());
     }
   }
 
@@ -230,13 +264,16 @@ class MooringMemberTest {
     try (MooringMember member = small("budget").memoryBudget(budget).start();
         RawClient client = client(member)) {
       put(client, "k", "x".repeat(1_500_000)).value();
-      return client
-          .call(
-              "etcdserverpb.Maintenance/Status",
-              StatusRequest.getDefaultInstance(),
-              StatusResponse.getDefaultInstance())
-          .value()
-          .getDbSizeQuota();
+      return status(client).getDbSizeQuota();
     }
+  }
+
+  private static StatusResponse status(RawClient client) {
+    return client
+        .call(
+            "etcdserverpb.Maintenance/Status",
+            StatusRequest.getDefaultInstance(),
+            StatusResponse.getDefaultInstance())
+        .value();
   }
 }

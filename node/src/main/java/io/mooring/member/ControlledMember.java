@@ -61,9 +61,9 @@ public final class ControlledMember implements AutoCloseable {
     GuestMember.Listener listener =
         new GuestMember.Listener() {
           @Override
-          public void failed(FatalReason reason, Throwable cause) {
+          public void failed(GuestMember.Fault fault) {
             release();
-            onFatal.accept(new IllegalStateException(reason.text(), cause));
+            onFatal.accept(new IllegalStateException(fault.reason().text(), fault.cause()));
           }
 
           @Override

@@ -53,18 +53,21 @@ public final class GuestMember {
   /** Segments are allocated in advance for the sake of syncs; without those, small ones will do. */
   private static final long UNSYNCED_SEGMENT_BYTES = 1 << 20;
 
+  private static final AtomicBoolean WARM = new AtomicBoolean();
+
   private static final Logger LOG = LoggerFactory.getLogger(GuestMember.class);
 
   /** Learns why a member that served has stopped by itself. Called when everything is closed. */
   public interface Listener {
     /** The member has met a fatal fault. */
-    void failed(FatalReason reason, Throwable cause);
+    void failed(Fault fault);
 
     /** The cluster has removed the member. */
     void removed();
   }
 
-  private record Fault(FatalReason reason, Throwable cause) {}
+  /** A fault that the member could not survive. */
+  public record Fault(FatalReason reason, Throwable cause) {}
 
   private final GuestSettings settings;
   private final Host host;
@@ -104,6 +107,7 @@ public final class GuestMember {
                 : UNSYNCED_SEGMENT_BYTES,
             this::fatal,
             this::removed,
+            () -> stopper.get() != null,
             hooks);
   }
 
@@ -169,10 +173,17 @@ public final class GuestMember {
 
   private void runStart(CompletableFuture<Void> serving) {
     Throwable failure = null;
+    Thread warmUp =
+        WARM.getAndSet(true)
+            ? null
+            : WarmUp.begin(settings.config().engine(), host.threadPrefix() + "warm-up");
     try {
       open();
     } catch (RuntimeException | Error e) {
       failure = e;
+    }
+    if (warmUp != null) {
+      join(warmUp);
     }
     if (failure == null && stopper.get() == null) {
       served.complete(true);
@@ -317,7 +328,7 @@ public final class GuestMember {
       closing.then("deleting the temporary directory", this::deleteTemporary);
       Fault met = fault.get();
       if (hasServed && met != null) {
-        thread("callback", () -> listener.failed(met.reason, met.cause)).start();
+        thread("callback", () -> listener.failed(met)).start();
         return; // it explains whatever else has failed
       }
       if (hasServed && removed) {
@@ -336,12 +347,23 @@ public final class GuestMember {
 
   private @Nullable RuntimeException awaitClosed() {
     RuntimeException failure = closed.join();
-    try {
-      Check.present(stopper.get(), "closed without a stop").join();
-    } catch (InterruptedException e) {
+    join(Check.present(stopper.get(), "closed without a stop"));
+    return failure;
+  }
+
+  /** Waits for a thread that is about to end, whether or not this one is interrupted. */
+  private static void join(Thread thread) {
+    boolean interrupted = false;
+    while (thread.isAlive()) {
+      try {
+        thread.join();
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
       Thread.currentThread().interrupt();
     }
-    return failure;
   }
 
   private void deleteTemporary() {
@@ -371,6 +393,11 @@ public final class GuestMember {
   /** Whether the member serves: it has started, and its stop has not begun. */
   public boolean isRunning() {
     return served.getNow(false) && stopper.get() == null;
+  }
+
+  /** The first fatal fault; null without one. */
+  public @Nullable Fault fault() {
+    return fault.get();
   }
 
   /** Whether the member runs, and believes that it leads. */

@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.log.LogConfig;
+import java.util.function.BooleanSupplier;
 
 /**
  * What a member gets from the program that it runs in.
@@ -13,6 +14,7 @@ import io.mooring.log.LogConfig;
  * @param fatal called when the member has failed and cannot go on; it must still be closed
  * @param removed called once, on an event loop, when the cluster has removed the member; it is then
  *     of no use and should be closed
+ * @param closing whether the host no longer wants a member that is waiting for its discovery
  */
 record Host(
     Resources resources,
@@ -20,10 +22,12 @@ record Host(
     long logSegmentBytes,
     FatalHandler fatal,
     Runnable removed,
+    BooleanSupplier closing,
     Hooks hooks) {
 
   /** Returns the host of a member that has the process to itself. */
   static Host process(FatalHandler fatal, Runnable removed) {
-    return new Host(Resources.PROCESS, "", LogConfig.SEGMENT_BYTES, fatal, removed, Hooks.NONE);
+    return new Host(
+        Resources.PROCESS, "", LogConfig.SEGMENT_BYTES, fatal, removed, () -> false, Hooks.NONE);
   }
 }

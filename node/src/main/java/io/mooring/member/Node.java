@@ -105,7 +105,7 @@ public final class Node implements AutoCloseable {
           MemberStorage.open(
               config,
               host,
-              given -> RegistryDiscovery.resolve(dns.resolve(given)),
+              given -> RegistryDiscovery.resolve(dns.resolve(given), host.closing()),
               ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
               loops.files(),
               fatal);

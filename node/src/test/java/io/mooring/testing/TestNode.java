@@ -1,7 +1,6 @@
 package io.mooring.testing;
 
 import io.mooring.MemberBuilder;
-import io.mooring.MemberException;
 import io.mooring.MooringMember;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.base.Resources;
@@ -10,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +19,9 @@ import org.jspecify.annotations.Nullable;
 public final class TestNode implements AutoCloseable {
 
   private final MooringMember member;
-  private final CompletableFuture<MemberException> fault;
 
-  private TestNode(MooringMember member, CompletableFuture<MemberException> fault) {
+  private TestNode(MooringMember member) {
     this.member = member;
-    this.fault = fault;
   }
 
   /** Returns the names of all engines, for parameterized tests. */
@@ -45,7 +41,7 @@ public final class TestNode implements AutoCloseable {
    * @param engine null to name none
    */
   public static TestNode start(Path dataDir, @Nullable String engine, String... flags) {
-    CompletableFuture<MemberException> fault = new CompletableFuture<>();
+
     MemberBuilder builder =
         MooringMember.builder()
             .dataDir(dataDir)
@@ -55,12 +51,11 @@ public final class TestNode implements AutoCloseable {
             .set("initial-advertise-peer-urls", "http://localhost:2380")
             .set("unsafe-no-fsync", "true") // no test of this kind loses power
             .memoryBudget(Resources.PROCESS.heapBytes())
-            .eventLoops(Resources.PROCESS.processors())
-            .onFatal(fault::complete);
+            .eventLoops(Resources.PROCESS.processors());
     if (engine != null) {
       builder.engine(engine);
     }
-    return new TestNode(builder.flags(flags).start(), fault);
+    return new TestNode(builder.flags(flags).start());
   }
 
   /** The bound port of the first client URL. */
@@ -83,9 +78,5 @@ public final class TestNode implements AutoCloseable {
   @Override
   public void close() {
     member.close();
-    Throwable met = fault.getNow(null);
-    if (met != null) {
-      throw new AssertionError("the member met a fatal fault", met);
-    }
   }
 }

@@ -6,9 +6,8 @@ import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.member.FatalReason;
 import io.mooring.member.Node;
-import io.mooring.member.datadir.Engines;
+import io.mooring.member.WarmUp;
 import io.mooring.member.datadir.MemberFolder;
-import io.mooring.net.grpc.EtcdApi;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -56,7 +55,7 @@ public final class MemberProcess {
    * @throws StartException when the member cannot start
    */
   public static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
-    warmUp(MemberFolder.engine(config));
+    WarmUp.begin(MemberFolder.engine(config), "warm-up"); // while this thread sets up logging
     new MemberProcess(terminal, Logging.install(config.logs())).start(config, notes);
   }
 
@@ -177,23 +176,6 @@ public final class MemberProcess {
         Runtime.getRuntime().halt(2);
       }
     }
-  }
-
-  /** Loads native libraries and the API while the main thread sets up logging: both take long. */
-  private static void warmUp(String engine) {
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                Engines.find().provider(engine).warmUp();
-                Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
-              } catch (RuntimeException | LinkageError e) {
-                // Opening the engine fails in the same way, and reports it.
-              }
-            },
-            "warm-up");
-    thread.setDaemon(true);
-    thread.start();
   }
 
   /** What the user should recognise in a start, in the order of the lines. */

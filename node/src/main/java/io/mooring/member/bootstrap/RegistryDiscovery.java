@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,11 +49,14 @@ public final class RegistryDiscovery {
   private final NodeConfig config;
   private final Registry registry;
   private final MemberConnection connection;
+  private final BooleanSupplier aborted;
   private final String prefix;
   private final String ownKey;
 
-  private RegistryDiscovery(NodeConfig config, Registry registry, MemberConnection connection) {
+  private RegistryDiscovery(
+      NodeConfig config, Registry registry, MemberConnection connection, BooleanSupplier aborted) {
     this.config = config;
+    this.aborted = aborted;
     this.registry = registry;
     this.connection = connection;
     this.prefix = ROOT + registry.token() + "/";
@@ -64,15 +68,17 @@ public final class RegistryDiscovery {
    * Returns the settings with the members that have registered. Settings without a registry are
    * returned as they are.
    *
+   * @param aborted ends the wait for the others
    * @throws StartException when the size of the cluster is not set there, or others have filled it
    */
-  public static NodeConfig resolve(NodeConfig config) {
+  public static NodeConfig resolve(NodeConfig config, BooleanSupplier aborted) {
     Registry registry = config.cluster().registry();
     if (registry == null) {
       return config;
     }
     try (MemberConnection connection = MemberConnection.prepare(registry.options(), Map.of())) {
-      return config.withMembers(new RegistryDiscovery(config, registry, connection).join());
+      return config.withMembers(
+          new RegistryDiscovery(config, registry, connection, aborted).join());
     }
   }
 
@@ -84,7 +90,7 @@ public final class RegistryDiscovery {
         return waitForAll();
       } catch (MemberException e) {
         LOG.warn("discovery: {}; trying again in {} ms", e.getMessage(), pauseMs);
-        connection.pause(pauseMs);
+        pause(pauseMs);
         connection.reconnect();
       }
     }
@@ -107,7 +113,7 @@ public final class RegistryDiscovery {
         LOG.info(
             "discovery: {} of {} members have registered, waiting for the others", known, size);
       }
-      connection.pause(POLL_MS);
+      pause(POLL_MS);
       members = members();
     }
     List<KeyValue> first = members.subList(0, size);
@@ -115,6 +121,15 @@ public final class RegistryDiscovery {
       throw full(size);
     }
     return parse(first);
+  }
+
+  private void pause(long ms) {
+    for (long left = ms; left > 0; left -= POLL_MS) {
+      if (aborted.getAsBoolean()) {
+        throw new StartException("discovery: ended before all members had registered");
+      }
+      connection.pause(POLL_MS);
+    }
   }
 
   private int size() {

@@ -1,0 +1,38 @@
+package io.mooring.member;
+
+import io.mooring.base.Check;
+import io.mooring.member.datadir.Engines;
+import io.mooring.metrics.Registrar;
+import io.mooring.net.grpc.EtcdApi;
+import io.vertx.core.json.Json;
+
+/**
+ * Loads on a second thread what the first start in a JVM needs late and what takes long to load:
+ * native libraries, the descriptors of the API, and the libraries for metrics and JSON. Netty is
+ * not among them: its classes initialize each other, which two threads could do into a deadlock.
+ */
+public final class WarmUp {
+
+  private WarmUp() {}
+
+  /** Starts the thread, which ends by itself. */
+  public static Thread begin(String engine, String threadName) {
+    Thread thread = new Thread(() -> load(engine), threadName);
+    thread.setDaemon(true);
+    thread.start();
+    return thread;
+  }
+
+  private static void load(String engine) {
+    try {
+      Engines.find().provider(engine).warmUp();
+      Registrar unused = new Registrar();
+      unused.gauge("gauge", "", () -> 0);
+      unused.counter("counter_total", "", () -> 0);
+      Check.present(Json.CODEC, "no codec for JSON");
+      Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
+    } catch (RuntimeException | LinkageError e) {
+      // The start fails in the same way, and reports it.
+    }
+  }
+}
