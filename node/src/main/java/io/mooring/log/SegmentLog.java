@@ -396,8 +396,13 @@ public final class SegmentLog {
     String temporary =
         prepared == null ? "unfilled-" + segment.sequence() + ".tmp" : prepared.name();
     FileStore.File next = prepared == null ? store.create(temporary) : prepared.file();
-    LogOpener.install(store, next, temporary, segment, replaces);
-    file.close();
+    try {
+      LogOpener.install(store, next, temporary, segment, replaces);
+      file.close();
+    } catch (IOException e) {
+      next.close(); // the process may outlive this member
+      throw e;
+    }
     segments.add(segment);
     file = next;
     fileBytes = prepared == null ? config.segmentBytes() : next.size();

@@ -222,7 +222,8 @@ public final class GuestMember {
       publishPeerUrls(serving.core());
     }
     LOG.info(
-        "member {} is ready to serve client requests at {} (Mooring {}, storage engine {}, data directory {})",
+        "member {} is ready to serve client requests at {}"
+            + " (Mooring {}, storage engine {}, data directory {})",
         config.name(),
         config.urls().listenClient(),
         Version.MOORING,
