@@ -15,6 +15,7 @@
 
   <modules>
     <module>engine</module>
+    <module>embedded-spring-boot-3</module>
     <module>testkit-plain</module>
     <module>testkit-spring-boot-3</module>
     <module>testkit-spring-boot-4</module>

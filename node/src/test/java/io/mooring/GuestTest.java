@@ -89,16 +89,24 @@ class GuestTest {
       assertThat(Security.getProviders()).containsExactlyElementsOf(providers);
       assertThat(Security.getProperty("networkaddress.cache.ttl")).isEqualTo(addressTtl);
       assertThat(Path.of(System.getProperty("java.io.tmpdir"))).isEmptyDirectory();
-      // Netty's one global thread ends after a second without work. The reaper is the
-      // JDK's, since RocksDB's loader runs ldd.
+      // Netty's one global thread ends after a second without work.
       await()
           .pollInSameThread()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(
               () ->
                   assertThat(Thread.getAllStackTraces().keySet())
-                      .filteredOn(thread -> !thread.getName().equals("process reaper"))
+                      .filteredOn(thread -> !thread.getName().matches(ofLibrary(args[0])))
                       .isSubsetOf(threads));
+    }
+
+    /** The daemon threads that loading an engine's native library starts, once in a JVM. */
+    private static String ofLibrary(String engine) {
+      return switch (engine) {
+        case "lmdb" -> "jnr.ffi.*Finalizer|Cleaner-0";
+        case "rocksdb" -> "process reaper"; // its loader runs ldd
+        default -> "";
+      };
     }
 
     private static Set<?> shutdownHooks() throws ReflectiveOperationException {

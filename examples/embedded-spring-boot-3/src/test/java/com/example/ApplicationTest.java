@@ -24,7 +24,11 @@ class ApplicationTest {
         .toBodilessEntity();
 
     assertThat(
-            http.post().uri("/v3/kv/range").body("{\"key\":\"aw==\"}").retrieve().body(String.class))
+            http.post()
+                .uri("/v3/kv/range")
+                .body("{\"key\":\"aw==\"}")
+                .retrieve()
+                .body(String.class))
         .contains("\"value\":\"dg==\"");
     assertThat(http.get().uri("/metrics").retrieve().body(String.class))
         .contains("etcd_server_has_leader 1");
