@@ -278,7 +278,8 @@ public final class MemberBuilder {
    * Sets what happens after a fault that a running member cannot survive, such as a failing disk,
    * where the server would exit. The member logs the fault and closes itself; then the callback
    * runs once, on a thread of its own. It may block, start the member again, or end the process. A
-   * fault during the start fails the start instead.
+   * fault during the start fails the start instead, and one during {@link MooringMember#close} is
+   * thrown there.
    *
    * @param callback gets the reason; without one, {@link MooringMember#close} throws it
    * @return this builder

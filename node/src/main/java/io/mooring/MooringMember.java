@@ -65,12 +65,15 @@ public final class MooringMember implements AutoCloseable {
     } catch (ExecutionException e) {
       throw startFailure(Objects.requireNonNullElse(e.getCause(), e));
     } catch (InterruptedException e) {
+      MemberException interrupted =
+          new MemberException("interrupted before the member could serve", e);
       try {
         starting.member.close(false);
-      } finally {
-        Thread.currentThread().interrupt();
+      } catch (RuntimeException notClosed) {
+        interrupted.addSuppressed(notClosed);
       }
-      throw new MemberException("interrupted before the member could serve", e);
+      Thread.currentThread().interrupt();
+      throw interrupted;
     }
   }
 
@@ -214,14 +217,19 @@ public final class MooringMember implements AutoCloseable {
    */
   @Override
   public void close() {
+    RuntimeException failure = null;
     try {
       member.close(true);
     } catch (RuntimeException e) {
-      throw new MemberException("closing the member: " + e.getMessage(), e);
+      failure = e;
     }
     GuestMember.Fault fault = member.fault();
-    if (fault != null && !config.handlesFaults() && faultThrown.compareAndSet(false, true)) {
+    boolean unreported = failure != null || !config.handlesFaults();
+    if (fault != null && unreported && faultThrown.compareAndSet(false, true)) {
       throw MemberException.of(fault);
+    }
+    if (failure != null) {
+      throw new MemberException("closing the member: " + failure.getMessage(), failure);
     }
   }
 

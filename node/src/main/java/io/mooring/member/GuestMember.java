@@ -274,15 +274,15 @@ public final class GuestMember {
   private void fatal(String where, Throwable cause) {
     FatalReason reason = FatalReason.of(where, cause);
     if (fault.compareAndSet(null, new Fault(reason, cause))) {
-      stop(false);
+      stop(false, true);
       LOG.error("the member stops: {}", reason.text(), reason.defect() ? cause : null);
     }
   }
 
   private void removed() {
     LOG.warn("the member has been permanently removed from the cluster");
-    removed = stopper.get() == null;
-    stop(true);
+    removed = true;
+    stop(true, true);
   }
 
   /**
@@ -302,7 +302,11 @@ public final class GuestMember {
 
   /** Begins to stop the member, and returns whether nobody else has. Never blocks. */
   public boolean stop(boolean gracefully) {
-    Thread thread = thread("stop", () -> runStop(gracefully));
+    return stop(gracefully, false);
+  }
+
+  private boolean stop(boolean gracefully, boolean byItself) {
+    Thread thread = thread("stop", () -> runStop(gracefully, byItself));
     if (!stopper.compareAndSet(null, thread)) {
       return false;
     }
@@ -313,7 +317,8 @@ public final class GuestMember {
     return true;
   }
 
-  private void runStop(boolean gracefully) {
+  /** A member that the program stops tells its listener nothing, which might start it again. */
+  private void runStop(boolean gracefully, boolean byItself) {
     CloseSequence closing = new CloseSequence();
     try {
       MemberCore starting = core;
@@ -328,12 +333,12 @@ public final class GuestMember {
       }
       closing.then("deleting the temporary directory", this::deleteTemporary);
       Fault met = fault.get();
-      if (hasServed && met != null) {
-        thread("callback", () -> listener.failed(met)).start();
-        return; // it explains whatever else has failed
+      if (hasServed && byItself) {
+        thread("callback", met == null ? listener::removed : () -> listener.failed(met)).start();
       }
-      if (hasServed && removed) {
-        thread("callback", listener::removed).start();
+      if (hasServed && met != null) {
+        throw new StartException(
+            met.reason.text(), met.cause); // it explains whatever else has failed
       }
       closing.end();
     } catch (RuntimeException e) {

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** The process: delays of its threads, file descriptors, and the JVM. */
 public final class ProcessMetrics {
 
+  /** One for all members of a process: it has a listener in the JVM, which nothing can remove. */
+  private static final JvmCollector JVM = new JvmCollector();
+
   private ProcessMetrics() {}
 
   /**
@@ -32,7 +35,7 @@ public final class ProcessMetrics {
             all.show(List.of(loop.delayNs()), loop.name());
           }
         });
-    metrics.registry().register(new JvmCollector());
+    metrics.registry().register(JVM);
   }
 
   /**

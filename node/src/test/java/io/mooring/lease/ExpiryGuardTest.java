@@ -362,4 +362,21 @@ class ExpiryGuardTest {
     run(ONE_SERVICE, 100);
     assertThat(world.expired).isEmpty();
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"15", "/services/*=50"})
+  void skippedTimeIsNeitherAnOutageNorAPause(String rule) {
+    startAndRenew(rule);
+
+    Future<Boolean> partly = leases().skip(world.client, 10 * SECOND);
+    world.sim.advance(SECOND);
+    assertThat(partly.result()).isTrue();
+    assertThat(world.expired).isEmpty();
+
+    world.promisedUntilNs.clear(); // they were made by the clock, which does not move
+    Future<Integer> expired =
+        leases().skip(world.client, 50 * SECOND).map(led -> world.expired.size());
+    world.sim.advance(SECOND);
+    assertThat(expired.result()).isEqualTo(LEASES);
+  }
 }

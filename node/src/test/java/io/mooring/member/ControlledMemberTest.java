@@ -11,6 +11,8 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Status;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Users;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,8 +21,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ControlledMemberTest {
 
@@ -63,25 +67,27 @@ class ControlledMemberTest {
   }
 
   @Test
-  void theExpiryGuardTakesSkippedTimeForNoOutage() throws Exception {
-    try (ControlledCluster cluster = stable(1, "lease-expiry-guard-prefixes", "/services/=10")) {
+  void theLongestLeaseSurvivesTheLongestAdvance() throws Exception {
+    try (ControlledCluster cluster = stable(1)) {
       RawClient client = cluster.client(cluster.leader());
-      List<Long> leases = LongStream.range(0, 10).mapToObj(i -> grant(client, 600)).toList();
-      leases.forEach(lease -> put(client, "/services/" + lease, "v", lease).value());
-      for (int round = 0; round < 4; round++) {
-        leases.forEach(lease -> assertThat(client.keepAlive(lease).getTTL()).isEqualTo(600));
-        cluster.advance(Duration.ofSeconds(200));
-      }
+      long longest = grant(client, 9_000_000_000L);
+      long shortest = grant(client, 100);
 
-      cluster.advance(Duration.ofSeconds(400));
+      cluster.advance(Duration.ofDays(100 * 365));
 
-      assertThat(cluster.leader().view().leases().size()).isZero();
+      assertThat(timeToLive(client, longest)).isBetween(5_846_000_000L, 5_846_400_000L);
+      assertThat(timeToLive(client, shortest)).isEqualTo(-1);
+      assertThatThrownBy(() -> cluster.advance(Duration.ofSeconds(1)))
+          .hasMessageContaining("100 years");
     }
   }
 
-  @Test
-  void advanceExpiresTokens() throws Exception {
-    try (ControlledCluster cluster = stable(1, "bcrypt-cost", "4", "auth-token-ttl", "600")) {
+  @ParameterizedTest
+  @ValueSource(strings = {"simple", "jwt,sign-method=HS256,ttl=10m,priv-key=%s"})
+  void advanceExpiresTokens(String kind, @TempDir Path directory) throws Exception {
+    String tokens = kind.formatted(Files.writeString(directory.resolve("key"), "k".repeat(64)));
+    try (ControlledCluster cluster =
+        stable(1, "bcrypt-cost", "4", "auth-token-ttl", "600", "auth-token", tokens)) {
       ControlledMember member = cluster.leader();
       int port = member.clientUrls().get(0).getPort();
       Users.enable(cluster.client(member), "secret");
