@@ -1,6 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.background.DiskSpace;
+import io.mooring.base.Check;
 import io.mooring.log.FileStore;
 import io.mooring.member.peers.ClusterNetwork;
 import java.time.Duration;
@@ -86,7 +87,7 @@ final class Conditions implements Hooks {
   }
 
   private void awaitDelay() {
-    Delay current = delay.get();
+    Delay current = Check.present(delay.get(), "no delay");
     try {
       current.replaced.await(current.ns, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {

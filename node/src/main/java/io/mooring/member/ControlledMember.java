@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +36,8 @@ public final class ControlledMember implements AutoCloseable {
   private final Conditions conditions;
   private final GuestMember member;
 
-  /** The results of {@link #advance} that are not complete; a member that stops owes them none. */
-  private final Set<CompletableFuture<Long>> advancing = ConcurrentHashMap.newKeySet();
+  /** Completes when the member stops, with the result of an {@link #advance} in progress. */
+  private final CompletableFuture<Long> stopping = new CompletableFuture<>();
 
   /** The event loops wait for it; null unless the member is paused. */
   private volatile @Nullable CompletableFuture<Void> resumed;
@@ -120,7 +119,7 @@ public final class ControlledMember implements AutoCloseable {
   private void release() {
     resume();
     conditions.release();
-    advancing.forEach(result -> result.complete(0L));
+    stopping.complete(0L);
   }
 
   /** The URLs on which the member listens for clients, with their real ports. */
@@ -244,12 +243,12 @@ public final class ControlledMember implements AutoCloseable {
       return CompletableFuture.completedFuture(0L);
     }
     CompletableFuture<Long> index = new CompletableFuture<>();
-    advancing.add(index);
+
     node.tasks()
         .skip(time.toNanos())
         .map(led -> led ? node.core().apply().view().appliedIndex() : 0)
         .onComplete(index::complete, index::completeExceptionally);
-    return index.whenComplete((result, failure) -> advancing.remove(index));
+    return index.applyToEither(stopping, result -> result);
   }
 
   /** Waits until the event loops have run the tasks that they have, unless they are paused. */
