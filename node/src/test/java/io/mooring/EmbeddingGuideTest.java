@@ -61,7 +61,7 @@ class EmbeddingGuideTest {
   void aCluster() throws Exception {
     Map<String, String> peers = new HashMap<>();
     for (String name : List.of("a", "b", "c")) {
-      peers.put(name, "http://127.0.0.1:" + FreePorts.reserve(InetAddress.getByName("127.0.0.1")));
+      peers.put(name, "http://127.0.0.1:" + FreePorts.reserve(InetAddress.getLoopbackAddress()));
     }
     List<CompletableFuture<MooringMember>> starting =
         peers.keySet().stream()

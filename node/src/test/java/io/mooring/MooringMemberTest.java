@@ -48,7 +48,7 @@ class MooringMemberTest {
   }
 
   private static String freeUrl() throws IOException {
-    return "http://127.0.0.1:" + FreePorts.reserve(InetAddress.getByName("127.0.0.1"));
+    return "http://127.0.0.1:" + FreePorts.reserve(InetAddress.getLoopbackAddress());
   }
 
   /** Other tests may have members in this JVM, so each test gives its own a name. */

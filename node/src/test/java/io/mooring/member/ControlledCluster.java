@@ -30,7 +30,7 @@ final class ControlledCluster implements AutoCloseable {
     List<String> peers = new ArrayList<>();
     for (int i = 0; i < size; i++) {
       peers.add(
-          "m" + i + "=http://127.0.0.1:" + FreePorts.reserve(InetAddress.getByName("127.0.0.1")));
+          "m" + i + "=http://127.0.0.1:" + FreePorts.reserve(InetAddress.getLoopbackAddress()));
     }
     for (int i = 0; i < size; i++) {
       Map<String, String> flags = new HashMap<>(Map.of("storage-engine", "memory"));

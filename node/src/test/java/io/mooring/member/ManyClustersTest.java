@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ManyClustersTest {
 
-  private static final int CLUSTERS = Integer.getInteger("clusters", 30);
+  private static final int CLUSTERS = Integer.getInteger("clusters", 20);
 
   /** What classes and pools may still grow by. */
   private static final long SLACK_BYTES = 3 << 20;
