@@ -106,8 +106,8 @@ public final class MooringMember implements AutoCloseable {
   private static MemberException startFailure(Throwable failure) {
     if (failure instanceof LinkageError) {
       return new MemberException(
-          "the member cannot start, since a library is missing or has another version than it needs,"
-              + " such as Netty 4.1 instead of 4.2: "
+          "the member cannot start, since a library is missing or has another version than"
+              + " it needs, such as Netty 4.1 instead of 4.2: "
               + failure,
           failure);
     }
