@@ -1,6 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
+import io.mooring.client.internal.Loop;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -82,10 +83,10 @@ public final class Hold implements AutoCloseable {
     return claim.release();
   }
 
-  /** Waits for {@link #closeAsync}. */
+  /** Waits for {@link #closeAsync}. On an event loop or when interrupted, it only begins it. */
   @Override
   public void close() {
-    BlockingClient.await(closeAsync());
+    Loop.awaitClosed(closeAsync());
   }
 
   @Override

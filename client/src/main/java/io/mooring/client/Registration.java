@@ -1,5 +1,6 @@
 package io.mooring.client;
 
+import io.mooring.client.internal.Loop;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -57,10 +58,10 @@ public final class Registration implements AutoCloseable {
     return registrar.deregister(this, publication);
   }
 
-  /** Waits for {@link #deregister}. */
+  /** Waits for {@link #deregister}. On an event loop or when interrupted, it only begins it. */
   @Override
   public void close() {
-    BlockingClient.await(deregister());
+    Loop.awaitClosed(deregister());
   }
 
   private CompletableFuture<Void> change(UnaryOperator<ServiceInstance> change) {
