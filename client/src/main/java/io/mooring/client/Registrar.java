@@ -60,7 +60,7 @@ final class Registrar {
   CompletableFuture<Registration> register(ServiceInstance instance) {
     CompletableFuture<Registration> made = new CompletableFuture<>();
     CompletableFuture<Void> stored = new CompletableFuture<>();
-    Runnable withdraw = () -> steps.then(made, Registration::deregister, error -> {});
+    Runnable withdraw = () -> steps.then(made, Registrar::withdraw, error -> {});
     steps.run(
         () -> {
           if (closed) {
@@ -86,6 +86,10 @@ final class Registrar {
           failLate(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
         });
     return steps.handOver(stored.thenCompose(done -> made), withdraw);
+  }
+
+  private static void withdraw(Registration unwanted) {
+    var unused = unwanted.deregister();
   }
 
   CompletableFuture<Void> change(

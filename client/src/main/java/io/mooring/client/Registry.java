@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -68,7 +68,7 @@ public final class Registry {
         .execute(Txn.of(serving, standby))
         .thenApply(
             done -> {
-              SortedSet<String> names = new TreeSet<>();
+              Set<String> names = new TreeSet<>();
               addNames(SERVING, done.result(serving), names);
               addNames(STANDBY, done.result(standby), names);
               return List.copyOf(names);
@@ -94,7 +94,7 @@ public final class Registry {
             });
   }
 
-  private static void addNames(String directory, GetResult keys, SortedSet<String> names) {
+  private static void addNames(String directory, GetResult keys, Set<String> names) {
     for (KeyValue found : keys.keyValues()) {
       RegistryFormat.serviceOf(directory, found.key()).ifPresent(names::add);
     }
