@@ -14,6 +14,7 @@
   <packaging>pom</packaging>
 
   <modules>
+    <module>client</module>
     <module>engine</module>
     <module>embedded-spring-boot-3</module>
     <module>testkit-plain</module>
