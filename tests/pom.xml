@@ -162,4 +162,42 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The Java client beside jetcd; ClientBenchmark has the command. -->
+      <id>client-benchmark</id>
+      <properties>
+        <benchmark.parts>cpu,latency,scale</benchmark.parts>
+        <benchmark.seconds>5</benchmark.seconds>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>verify</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <classpathScope>test</classpathScope>
+                  <arguments>
+                    <argument>-Dbenchmark.parts=${benchmark.parts}</argument>
+                    <argument>-Dbenchmark.seconds=${benchmark.seconds}</argument>
+                    <argument>-classpath</argument>
+                    <classpath/>
+                    <argument>io.mooring.it.client.benchmark.ClientBenchmark</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
