@@ -21,6 +21,10 @@
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
+      <artifactId>mooring-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
       <artifactId>mooring-node</artifactId>
     </dependency>
     <dependency>

@@ -20,6 +20,11 @@
       <artifactId>mooring-api</artifactId>
     </dependency>
     <dependency>
+      <!-- A new cluster may find its members in another one. -->
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-common</artifactId>
     </dependency>

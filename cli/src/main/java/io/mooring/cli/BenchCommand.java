@@ -40,28 +40,27 @@ import picocli.CommandLine.Spec;
           mooring bench watch registry --members 3
           mooring bench put get --keys 10000,100000,1000000 --rate 5000
 
-        A load is an operation, or a mix of operations with their shares, such as put or put=1,get=9:
-          put                 a new value for a random key
-          get                 one key, linearizable; get-serializable asks one member only
-          range-N             N neighbouring keys at once; range-N-paged by pages of 500,
-                              range-N-streamed in parts (RangeStream); range-N-counted the first N of
-                              all keys, with the count of all
-          txn                 a counter that many clients change: read, compare and write until it works
-          delete              a new key and its deletion
-          lease               a lease granted and revoked
-          renew, renew-each   a lease renewed on a stream that stays open, or on a new one each time
+        A load is an operation, or a mix of operations with their shares, as in put=1,get=9:
+          put         a new value for a random key
+          get         one key, linearizable; get-serializable asks one member only
+          range-N     N neighbouring keys at once; range-N-paged by pages of 500, range-N-streamed
+                      in parts (RangeStream); range-N-counted the first N, with the count of all
+          txn         a counter that many clients change: read, compare and write until it works
+          delete      a new key and its deletion
+          lease       a lease granted and revoked
+          renew       a lease renewed on a stream that stays open; renew-each on a new one
 
         Other loads:
-          watch               many watchers of one prefix that all see every change: events a second,
-                              latency to the first and the last watcher, missed events
-          registry            a day of a service registry: instances with leases, watchers, a release,
-                              and with --members 3 a killed leader; missed events and late expiries
-          catch-up            puts beside a watcher that is far behind, and without it
-          purge               puts beside a delete of all keys, and beside their compaction
-          cold                puts in the first ten seconds of new processes
-          failover            kill -9 of the leader to the first answered put, and the speed after it
-          restart             kill -9 to the first answered put
-          size                memory and disk for the keys\
+          watch       many watchers of one prefix that all see every change: events a second,
+                      latency to the first and the last watcher, missed events
+          registry    a day of a service registry: instances with leases, watchers, a release,
+                      and with --members 3 a killed leader; missed events and late expiries
+          catch-up    puts beside a watcher that lags far behind, and without it
+          purge       puts beside a delete of all keys, and beside their compaction
+          cold        puts in the first ten seconds of new processes
+          failover    kill -9 of the leader to the first answered put, and the speed after it
+          restart     kill -9 to the first answered put
+          size        memory and disk for the keys\
         """
     },
     footer =

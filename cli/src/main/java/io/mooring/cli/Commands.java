@@ -10,6 +10,12 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
 import io.mooring.cli.inspect.AuthCommand;
 import io.mooring.cli.inspect.HealthCommand;
+import io.mooring.cli.inspect.ServicesCommand;
+import io.mooring.cli.inspect.StatusCommand;
+import io.mooring.cli.keys.DelCommand;
+import io.mooring.cli.keys.GetCommand;
+import io.mooring.cli.keys.PutCommand;
+import io.mooring.cli.keys.WatchCommand;
 import io.mooring.cli.snapshot.SnapshotCommand;
 import io.mooring.config.ConfigException;
 import io.mooring.config.Nearest;
@@ -29,6 +35,12 @@ public final class Commands {
   /** In the order of the help. */
   private static final List<Class<?>> ALL =
       List.of(
+          GetCommand.class,
+          PutCommand.class,
+          DelCommand.class,
+          WatchCommand.class,
+          ServicesCommand.class,
+          StatusCommand.class,
           HealthCommand.class,
           DemoCommand.class,
           ClusterCommand.class,

@@ -1,9 +1,14 @@
 package io.mooring.cli;
 
+import io.mooring.base.Check;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.process.StartTraining;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
@@ -14,6 +19,16 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = 1,
     description = "Shows the JVM what the program does, so that it can prepare later starts.")
 final class RehearseCommand implements Command {
+
+  private static final List<String> CLIENT_COMMANDS =
+      List.of(
+          "put a b",
+          "get a -w json",
+          "get a --prefix",
+          "watch a --rev 1 --max-events 1",
+          "del a",
+          "services",
+          "status");
 
   @Parameters(
       index = "0",
@@ -30,7 +45,21 @@ final class RehearseCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    StartTraining.run(directory, loadSeconds, invocation.err());
+    StartTraining.run(
+        directory, loadSeconds, url -> runCommands(url, invocation), invocation.err());
     return 0;
+  }
+
+  /** The start of the JVM is most of the time of these commands, so it should know them, too. */
+  private static void runCommands(String url, Invocation outer) {
+    PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream());
+    Invocation quiet =
+        new Invocation(
+            outer.in(), nowhere, nowhere, Map.of(), outer.clock(), new Invocation.Host() {});
+    for (String line : CLIENT_COMMANDS) {
+      int exitCode = Commands.run(List.of((line + " --endpoints " + url).split(" ", -1)), quiet);
+      Check.that(exitCode == 0, "a command of the training has failed", exitCode);
+    }
+    Commands.run(List.of("help"), quiet);
   }
 }

@@ -4,7 +4,6 @@ import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
-import io.mooring.cli.process.Logging;
 import io.mooring.sim.cluster.Simulation;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -94,7 +93,7 @@ final class SimCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    Logging.silence(); // the simulated members log thousands of faults
+    invocation.host().silenceLog(); // the simulated members log thousands of faults
     long limit = minutes != null ? minutes : seeds == Long.MAX_VALUE ? 1 : Long.MAX_VALUE;
     try {
       return new Simulation(invocation.out(), seconds, engine)

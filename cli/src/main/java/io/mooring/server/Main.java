@@ -7,6 +7,7 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.plugin.Plugins;
+import io.mooring.cli.process.CommandProcess;
 import io.mooring.cli.process.JdkSettings;
 import io.mooring.cli.process.LogSettingsWatcher;
 import io.mooring.cli.process.Logging;
@@ -75,7 +76,8 @@ public final class Main {
 
   private static int command(String... args) {
     Invocation invocation =
-        new Invocation(System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), Signals::onStop);
+        new Invocation(
+            System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), new CommandProcess());
     try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(Path.of(""))) {
       return Commands.run(List.of(args), invocation);
     }

@@ -28,7 +28,7 @@ class CommandsTest {
           """
           helth                         | 1 | unknown command "helth"; did you mean health?
           help snapshot safe            | 1 | "safe": is no command of mooring snapshot
-          cluster                       | 2 | cluster needs one of: start, status, stop, kill, restart
+          cluster                       | 2 | cluster needs one of: start, status, stop, kill
           cluster start --node=3        | 2 | unknown flag --node; did you mean --nodes?
           cluster start --nodes         | 2 | flag --nodes needs a value
           cluster start --nodes=0       | 1 | nodes: "0": must be a number from 1 to 6
@@ -60,6 +60,17 @@ class CommandsTest {
           sim --minutes=                | 2 | --minutes needs a positive number
           sim --engine x                | 2 | --engine must be memory, lmdb or rocksdb
           rehearse                      | 1 | rehearse needs DIRECTORY
+          get                           | 2 | get needs KEY
+          get a --limit=-1              | 1 | limit: "-1": must be a number from 0
+          get a --keys-only --raw       | 2 | give only one of
+          get a -w yaml                 | 1 | must be simple or json
+          get b a                       | 1 | must sort before its end
+          get a --command-timeout=soon  | 1 | must be a positive duration
+          put a -b                      | 2 | unknown flag
+          put a b --ttl 5 --lease 1     | 2 | give only one of
+          put a b --lease xyz           | 1 | hexadecimal
+          put a \ufffd                  | 1 | VALUE is not text
+          del  --prefix                 | 1 | the prefix is empty
           completion fish               | 1 | must be bash or zsh
           """)
   void aUsageErrorNamesItsCause(String line, int exitCode, String message) {

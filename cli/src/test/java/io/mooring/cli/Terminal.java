@@ -22,6 +22,19 @@ public final class Terminal {
   private byte[] input = new byte[0];
   private Map<String, String> environment = Map.of();
   private Clock clock = Clock.systemUTC();
+  private Invocation.Host host = new Invocation.Host() {};
+
+  /** Lets the commands see a screen, rather than a pipe. */
+  public Terminal interactive() {
+    host =
+        new Invocation.Host() {
+          @Override
+          public boolean writesTerminal() {
+            return true;
+          }
+        };
+    return this;
+  }
 
   public Terminal environment(Map<String, String> variables) {
     environment = variables;
@@ -50,7 +63,7 @@ public final class Terminal {
             new PrintStream(err, true, UTF_8),
             environment,
             clock,
-            action -> {}));
+            host));
   }
 
   public int run(String first, String... more) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Parses durations in the format of Go: {@code 1h30m}, {@code 1.5s}, {@code 100ms}, {@code 0}.
  * Unlike Go it knows days, as in {@code 7d}.
  */
-final class GoDuration {
+public final class GoDuration {
 
   private static final Map<String, Long> UNITS_NS =
       Map.of(
@@ -25,7 +25,7 @@ final class GoDuration {
   private GoDuration() {}
 
   /** Returns nanoseconds, which may be negative; null when the text is no duration or too long. */
-  static @Nullable Long parse(String text) {
+  public static @Nullable Long parse(String text) {
     boolean negative = text.startsWith("-");
     String rest = negative || text.startsWith("+") ? text.substring(1) : text;
     if (rest.equals("0")) {

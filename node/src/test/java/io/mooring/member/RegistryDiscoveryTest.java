@@ -3,16 +3,11 @@ package io.mooring.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.mooring.MemberException;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.net.client.MemberConnection;
+import io.mooring.client.MooringClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,25 +54,15 @@ class RegistryDiscoveryTest {
         "--discovery-token=t1");
   }
 
-  private static MemberConnection connect(TestNode node) {
-    return MemberConnection.open(Map.of("endpoints", "127.0.0.1:" + node.clientPort()), Map.of());
-  }
-
   private static void put(TestNode node, String key, String value) {
-    PutRequest request =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(key))
-            .setValue(ByteString.copyFromUtf8(value))
-            .build();
-    try (MemberConnection connection = connect(node)) {
-      connection.call("KV", "Put", request, PutResponse.getDefaultInstance());
+    try (MooringClient client = MooringClient.connect("127.0.0.1:" + node.clientPort())) {
+      client.blocking().put(key, value);
     }
   }
 
   private static String get(TestNode node, String key) {
-    RangeRequest request = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-    try (MemberConnection connection = connect(node)) {
-      return connection.range(request).getKvs(0).getValue().toStringUtf8();
+    try (MooringClient client = MooringClient.connect("127.0.0.1:" + node.clientPort())) {
+      return client.blocking().get(key).orElseThrow().value().toString();
     }
   }
 }

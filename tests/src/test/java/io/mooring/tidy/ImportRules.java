@@ -25,7 +25,10 @@ final class ImportRules {
 
       # the program
       server
-      cli..
+      cli
+      cli.cert   cli.cluster   cli.importing   cli.inspect   cli.keys   cli.snapshot
+      cli.process
+      cli.command   cli.plugin
 
       # the simulator
       sim.cluster
@@ -36,7 +39,7 @@ final class ImportRules {
       .
       member
       member.bootstrap   member.peers
-      member.datadir   member.listeners   metrics   net.client
+      member.datadir   member.listeners   metrics
 
       # serving clients
       net.http   net.gateway

@@ -1,4 +1,4 @@
-/** {@code mooring cert}, which makes and renews certificates. Internal. */
+/** {@code mooring cert}, which makes and renews certificates. Internal: not a supported API. */
 @NullMarked
 package io.mooring.cli.cert;
 

@@ -60,7 +60,7 @@ public final class ClusterCommand {
 
     @Override
     public int run(Invocation invocation) {
-      new ClusterControl(loadOrCreate(), invocation.out()).start();
+      new ClusterControl(loadOrCreate(), invocation).start();
       return 0;
     }
 
@@ -99,7 +99,7 @@ public final class ClusterCommand {
 
     ClusterControl control(int expectedArguments, Invocation invocation) {
       ClusterOptions.refuseExtra(arguments, expectedArguments);
-      return new ClusterControl(LocalCluster.load(directory()), invocation.out());
+      return new ClusterControl(LocalCluster.load(directory()), invocation);
     }
   }
 

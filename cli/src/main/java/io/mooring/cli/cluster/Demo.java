@@ -7,11 +7,7 @@ import io.mooring.cli.process.Program;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
-import io.mooring.eventloop.VertxLoop;
 import io.mooring.member.Node;
-import io.mooring.net.client.MemberClient;
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -33,15 +29,15 @@ final class Demo implements AutoCloseable {
 
   private static final long LIMIT_SECONDS = 60;
 
-  private final Vertx vertx = Vertx.vertx(VertxLoop.options());
-  private final MemberClient client = new MemberClient(vertx);
   private final TemporaryDirectory directory;
   private final LocalCluster cluster;
+  private final Services services;
   private final List<Node> nodes = new CopyOnWriteArrayList<>();
 
   private Demo(TemporaryDirectory directory, LocalCluster cluster) {
     this.directory = directory;
     this.cluster = cluster;
+    this.services = new Services(cluster.endpoints());
   }
 
   /**
@@ -81,11 +77,11 @@ final class Demo implements AutoCloseable {
   /** Stops the cluster and deletes its data. Blocks. */
   @Override
   public void close() {
+    services.close();
     List<CompletableFuture<Void>> closing =
         nodes.stream().map(node -> CompletableFuture.runAsync(node::close, Demo::thread)).toList();
     nodes.clear();
     closing.forEach(Demo::get);
-    get(vertx.close());
     delete(directory);
   }
 
@@ -95,14 +91,16 @@ final class Demo implements AutoCloseable {
             .map(config -> CompletableFuture.supplyAsync(() -> start(config), Demo::thread))
             .toList();
     get(CompletableFuture.allOf(starting.toArray(new CompletableFuture<?>[0])));
-    List<Integer> ports = cluster.members().stream().map(LocalMember::clientPort).toList();
-    get(new Services(vertx, client, ports).start());
+    services.start();
     out.println("A cluster of " + nodes.size() + ", inside this process, with a registry in use:");
     out.println();
+    out.println(cluster.command("status"));
+    out.println(cluster.command("services"));
+    out.println(cluster.command("watch --prefix /services/"));
+    out.println();
+    out.println("For etcdctl:");
+    out.println();
     out.print(cluster.shellLines());
-    out.println("etcdctl endpoint status -w table");
-    out.println("etcdctl get --prefix " + Services.PREFIX);
-    out.println("etcdctl watch --prefix " + Services.PREFIX);
     out.println();
     out.println("Ctrl-C ends it, and nothing is left behind.");
   }
@@ -140,10 +138,6 @@ final class Demo implements AutoCloseable {
     } catch (IOException e) {
       throw new StartException("demo: " + directory.path() + " stays behind: " + e.getMessage());
     }
-  }
-
-  private static void get(Future<?> future) {
-    get(future.toCompletionStage().toCompletableFuture());
   }
 
   private static void get(CompletableFuture<?> future) {

@@ -41,20 +41,28 @@ record LocalCluster(Path directory, List<String> engines, int portOffset, List<S
     return new LocalMember(number, portOffset, engines.get(number - 1), directory);
   }
 
+  /** Returns the client URLs of all members, separated by commas. */
+  String endpoints() {
+    return members().stream().map(LocalMember::clientUrl).collect(Collectors.joining(","));
+  }
+
+  /** Returns a command line for this cluster. With the default ports it needs no option. */
+  String command(String words) {
+    return "mooring " + words + (portOffset == 0 ? "" : " --endpoints " + member(1).clientUrl());
+  }
+
   /**
    * Returns shell lines that make etcdctl use all members unless a command passes {@code
    * --endpoints}. Setting {@code ETCDCTL_ENDPOINTS} would not work: while it is set, etcdctl
    * refuses every command with that flag.
    */
   String shellLines() {
-    String endpoints =
-        members().stream().map(LocalMember::clientUrl).collect(Collectors.joining(","));
     return """
     export ETCDCTL_API=3; unset ETCDCTL_ENDPOINTS
     etcdctl() { case " $*" in *" --endpoints"*) ;; *) set -- --endpoints=%s "$@" ;; esac; \
     command etcdctl "$@"; }
     """
-        .formatted(endpoints);
+        .formatted(endpoints());
   }
 
   /** Returns the arguments that start a member. */

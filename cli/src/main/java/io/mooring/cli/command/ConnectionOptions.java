@@ -1,5 +1,7 @@
 package io.mooring.cli.command;
 
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -32,6 +34,21 @@ public final class ConnectionOptions extends TlsOptions {
       paramLabel = "PASSWORD",
       description = "if --user has only the name")
   private @Nullable String password;
+
+  /**
+   * Returns the cluster for a command that runs no member, and so has no use for a log.
+   *
+   * @param timeout for each call
+   */
+  public RemoteCluster open(Invocation invocation, Duration timeout) {
+    invocation.host().silenceLog();
+    return new RemoteCluster(values(invocation.environment()), timeout);
+  }
+
+  /** Returns the cluster with a timeout that suits a job, which a busy cluster should not fail. */
+  public RemoteCluster open(Invocation invocation) {
+    return open(invocation, Duration.ofSeconds(30));
+  }
 
   @Override
   public Map<String, String> values(Map<String, String> environment) {

@@ -4,14 +4,12 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Clock;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /**
  * What a command gets from its process. Tests pass their own.
  *
  * @param out takes the results
  * @param err takes progress and notes
- * @param onStopSignal replaces the exit at SIGINT and SIGTERM with an action
  */
 public record Invocation(
     InputStream in,
@@ -19,4 +17,25 @@ public record Invocation(
     PrintStream err,
     Map<String, String> environment,
     Clock clock,
-    Consumer<Runnable> onStopSignal) {}
+    Host host) {
+
+  /** What concerns the whole process. The defaults suit a command that shares it with others. */
+  public interface Host {
+
+    /** Replaces the exit at SIGINT and SIGTERM with an action. */
+    default void onStopSignal(Runnable action) {}
+
+    /** Turns off the log. To be called before a library is used. */
+    default void silenceLog() {}
+
+    /** Whether a person types the standard input. */
+    default boolean readsTerminal() {
+      return false;
+    }
+
+    /** Whether the standard output is a terminal. */
+    default boolean writesTerminal() {
+      return false;
+    }
+  }
+}

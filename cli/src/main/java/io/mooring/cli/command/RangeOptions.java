@@ -1,7 +1,7 @@
 package io.mooring.cli.command;
 
-import com.google.protobuf.ByteString;
-import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.client.Bytes;
+import io.mooring.client.KeyRange;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,15 +25,28 @@ public final class RangeOptions {
   @Option(names = "--from-key", order = 2, description = "all keys from KEY on")
   private boolean fromKey;
 
-  /** Returns the keys. */
+  /** Returns the keys, or throws a {@link UsageException}. */
   public KeyRange range() {
     if ((end == null ? 0 : 1) + (prefix ? 1 : 0) + (fromKey ? 1 : 0) > 1) {
       throw UsageException.syntax("give only one of RANGE_END, --prefix and --from-key");
     }
-    ByteString first = ByteString.copyFromUtf8(key);
-    if (prefix) {
-      return KeyRange.ofPrefix(first);
+    Bytes first = Values.bytes("KEY", key);
+    try {
+      if (fromKey || isEmptyPrefix()) {
+        return KeyRange.from(first);
+      }
+      if (end != null && !end.isEmpty()) {
+        Bytes start = key.isEmpty() ? KeyRange.all().start() : first;
+        return KeyRange.between(start, Values.bytes("RANGE_END", end));
+      }
+      return prefix ? KeyRange.prefix(first) : KeyRange.key(first);
+    } catch (IllegalArgumentException e) {
+      throw UsageException.invalid(String.valueOf(e.getMessage()));
     }
-    return KeyRange.of(first, ByteString.copyFromUtf8(fromKey ? "\0" : end == null ? "" : end));
+  }
+
+  /** Whether the prefix is empty, and so stands for all keys. */
+  public boolean isEmptyPrefix() {
+    return prefix && key.isEmpty();
   }
 }

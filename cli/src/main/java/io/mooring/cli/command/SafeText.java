@@ -1,5 +1,6 @@
 package io.mooring.cli.command;
 
+import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -59,6 +60,21 @@ public final class SafeText {
     return out.toString();
   }
 
+  /** Returns an object as one line. Its encoder alone would escape only the controls of ASCII. */
+  public static String json(JsonObject object) {
+    StringBuilder out = new StringBuilder();
+    for (int c : object.encode().codePoints().toArray()) {
+      if (isPrintable(c)) {
+        out.appendCodePoint(c);
+      } else {
+        for (char unit : Character.toChars(c)) {
+          out.append("\\u").append(HEX.toHexDigits(unit));
+        }
+      }
+    }
+    return out.toString();
+  }
+
   /** Appends a text as it stands between quotes, and returns whether all of it is printable. */
   private static boolean escape(String text, StringBuilder out) {
     boolean printable = true;
@@ -83,7 +99,7 @@ public final class SafeText {
   }
 
   /** Returns whether a terminal shows a character, rather than obeying it. */
-  public static boolean isPrintable(int codePoint) {
+  private static boolean isPrintable(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,
           Character.FORMAT,

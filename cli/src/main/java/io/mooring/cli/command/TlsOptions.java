@@ -40,6 +40,8 @@ public class TlsOptions {
     put(values, "cert", cert, environment);
     put(values, "key", key, environment);
     put(values, ClientTls.SKIP_VERIFY, skipVerify, environment);
+    values.computeIfPresent(
+        ClientTls.SKIP_VERIFY, (name, text) -> String.valueOf(Values.isOn(name, text)));
     return values;
   }
 

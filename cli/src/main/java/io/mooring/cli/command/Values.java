@@ -1,5 +1,8 @@
 package io.mooring.cli.command;
 
+import io.mooring.client.Bytes;
+import io.mooring.config.GoDuration;
+import java.time.Duration;
 import java.util.Locale;
 
 /** Reads the values of options. Each method throws a {@link UsageException} with the name. */
@@ -19,6 +22,24 @@ public final class Values {
     }
     String range = max == Long.MAX_VALUE ? "from " + min : "from " + min + " to " + max;
     throw UsageException.invalid(name, text, "must be a number " + range);
+  }
+
+  /** Reads a positive duration as Go writes it, such as {@code 1m30s}, or a number of seconds. */
+  public static Duration duration(String name, String text) {
+    Long nanos = GoDuration.parse(text.matches("\\d+") ? text + "s" : text);
+    if (nanos == null || nanos <= 0) {
+      throw UsageException.invalid(name, text, "must be a positive duration, such as 30s or 5m");
+    }
+    return Duration.ofNanos(nanos);
+  }
+
+  /** Returns an argument as UTF-8, unless the JVM has replaced bytes that it could not decode. */
+  public static Bytes bytes(String name, String text) {
+    if (text.contains("\ufffd")) {
+      throw UsageException.invalid(
+          name + " is not text in the charset of this locale; put reads any value from its input");
+    }
+    return Bytes.of(text);
   }
 
   /** Reads the value of a switch in the spellings of Go, as in {@code --skip-hash-check=1}. */

@@ -1,6 +1,6 @@
 /**
  * What all commands share: their interface, their parser, their errors and the ways in which they
- * print. Internal.
+ * print. Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.cli.command;

@@ -3,8 +3,8 @@ package io.mooring.cli.importing;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
-import io.mooring.net.client.MemberConnection;
-import io.mooring.net.client.MemberException;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.io.PrintStream;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -118,8 +118,8 @@ public final class ImportCommand implements Command {
   public int run(Invocation invocation) {
     AtomicBoolean switching = new AtomicBoolean();
     invocation
-        .onStopSignal()
-        .accept(
+        .host()
+        .onStopSignal(
             () -> {
               if (switching.getAndSet(true)) {
                 Runtime.getRuntime().halt(GIVEN_UP);
@@ -127,9 +127,11 @@ public final class ImportCommand implements Command {
               invocation.out().println(SWITCHING);
             });
     Map<String, String> options = sourceOptions.values(invocation.environment());
-    try (MemberConnection source = MemberConnection.prepare(options, Map.of());
-        MemberConnection target = MemberConnection.prepare(targetOptions(options), Map.of())) {
-      check(source);
+    try (RemoteCluster source = sourceOptions.open(invocation);
+        RemoteCluster target =
+            new RemoteCluster(targetOptions(options), source.transport().timeout())) {
+      // A wrong address or option is an error now. Later, the source may be away for a while.
+      StoreFollower.newestRevision(source);
       follow(source, target, switching::get, invocation.out());
       return 0;
     }
@@ -153,33 +155,11 @@ public final class ImportCommand implements Command {
   }
 
   /**
-   * Fails if no member of the source answers: a wrong address or option is an error now. Later, the
-   * source may be away for a while.
-   */
-  private static void check(MemberConnection source) {
-    for (int left = source.endpoints(); ; left--) {
-      try {
-        source.logIn();
-        source.newestRevision();
-        return;
-      } catch (MemberException e) {
-        if (left == 1) {
-          throw e;
-        }
-        source.reconnect();
-      }
-    }
-  }
-
-  /**
    * Follows the source until the switch. After each interruption, connects again, and prints each
    * reason once.
    */
   private static void follow(
-      MemberConnection source,
-      MemberConnection target,
-      BooleanSupplier switching,
-      PrintStream out) {
+      RemoteCluster source, RemoteCluster target, BooleanSupplier switching, PrintStream out) {
     StoreFollower follower = new StoreFollower(source, target, out);
     Set<String> reasons = new HashSet<>();
     while (true) {
@@ -188,12 +168,10 @@ public final class ImportCommand implements Command {
         reasons.clear();
         follower.follow(switching);
         return;
-      } catch (MemberException e) {
+      } catch (UnavailableException e) {
         if (reasons.add(String.valueOf(e.getMessage()))) {
           out.println("waiting: " + e.getMessage());
         }
-        source.reconnect();
-        target.reconnect();
         source.pause(RETRY_MS);
       }
     }

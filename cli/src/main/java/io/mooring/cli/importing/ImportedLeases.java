@@ -1,27 +1,21 @@
 package io.mooring.cli.importing;
 
-import com.google.protobuf.Message;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
-import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
-import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
-import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
-import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
-import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
-import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.base.StartException;
-import io.mooring.net.client.MemberConnection;
-import io.vertx.core.Future;
-import io.vertx.grpc.client.GrpcClientRequest;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Rpc;
+import io.mooring.client.internal.Stream;
+import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,28 +28,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class ImportedLeases {
 
-  private static final long RENEWAL_CHECK_MS = 300;
+  private static final long RENEWAL_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long ROUND_LIMIT_SECONDS = 3;
-  private static final long CALL_LIMIT_SECONDS = 20;
 
   /** TTL of a lease that has already ended at the source, while its keys still arrive. */
   private static final long ENDED_TTL_SECONDS = 60;
 
-  private final MemberConnection source;
-  private final MemberConnection target;
+  private final RemoteCluster source;
+  private final RemoteCluster target;
 
-  /** The time of the next renewal, by lease. The event loop of the target renews them. */
+  /** The time of the next renewal, by lease. Threads of the target's client renew them. */
   private final Map<Long, Long> renewAtNs = new ConcurrentHashMap<>();
-
-  /** Whether a round of renewals has yet to end; only for the event loop. */
-  private boolean renewing;
 
   private volatile @Nullable Long expired;
 
-  ImportedLeases(MemberConnection source, MemberConnection target) {
+  ImportedLeases(RemoteCluster source, RemoteCluster target) {
     this.source = source;
     this.target = target;
-    target.every(RENEWAL_CHECK_MS, this::renew);
+    renewLater();
   }
 
   /**
@@ -74,6 +64,11 @@ final class ImportedLeases {
     found.forEach(id -> renewAtNs.put(id, System.nanoTime()));
   }
 
+  /** The rounds end with the client of the target. */
+  private void renewLater() {
+    target.transport().schedule(RENEWAL_CHECK_NS, this::renew);
+  }
+
   /** Sends all renewals that are due in one stream. What fails is due again in the next round. */
   private void renew() {
     long nowNs = System.nanoTime();
@@ -82,29 +77,46 @@ final class ImportedLeases {
             .filter(entry -> entry.getValue() - nowNs <= 0)
             .map(Map.Entry::getKey)
             .toList();
-    if (renewing || due.isEmpty()) {
+    if (due.isEmpty()) {
+      renewLater();
       return;
     }
-    renewing = true;
-    target
-        .client()
-        .request(
-            target.target(), "Lease", "LeaseKeepAlive", LeaseKeepAliveResponse.getDefaultInstance())
-        .compose(call -> renew(call, due))
-        .timeout(ROUND_LIMIT_SECONDS, TimeUnit.SECONDS)
-        .onComplete(ended -> renewing = false);
+    Round round = new Round(due.size());
+    var stream = target.transport().stream(Rpc.LEASE_KEEP_ALIVE, null, round);
+    due.forEach(id -> stream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
+    var unused =
+        round
+            .ended
+            .completeOnTimeout(false, ROUND_LIMIT_SECONDS, TimeUnit.SECONDS)
+            .thenRun(
+                () -> {
+                  stream.cancel();
+                  renewLater();
+                });
   }
 
-  private Future<Void> renew(
-      GrpcClientRequest<Message, LeaseKeepAliveResponse> call, List<Long> due) {
-    due.forEach(id -> call.write(LeaseKeepAliveRequest.newBuilder().setID(id).build()));
-    call.end();
-    return call.response()
-        .compose(
-            response -> {
-              response.handler(this::renewed);
-              return response.end();
-            });
+  /** Takes the answers to the renewals of one stream, on the client's event loop. */
+  private final class Round implements Stream.Observer<LeaseKeepAliveResponse> {
+
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    private int unanswered;
+
+    Round(int renewals) {
+      unanswered = renewals;
+    }
+
+    @Override
+    public void onMessage(LeaseKeepAliveResponse response) {
+      renewed(response);
+      if (--unanswered == 0) {
+        ended.complete(true);
+      }
+    }
+
+    @Override
+    public void onEnd(@Nullable MooringException error) {
+      ended.complete(false);
+    }
   }
 
   private void renewed(LeaseKeepAliveResponse response) {
@@ -145,7 +157,7 @@ final class ImportedLeases {
               .setID(id)
               .setTTL(ttl > 0 ? ttl : ENDED_TTL_SECONDS)
               .build();
-      call(target, "LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance());
+      target.call(Rpc.LEASE_GRANT, grant);
       renewAtNs.put(id, System.nanoTime());
     }
   }
@@ -158,35 +170,18 @@ final class ImportedLeases {
       // The deletes of its keys may still have to arrive.
       if (!wanted.contains(id) && timeToLive(target, id, true).getKeysCount() == 0) {
         renewAtNs.remove(id);
-        LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(id).build();
-        call(target, "LeaseRevoke", revoke, LeaseRevokeResponse.getDefaultInstance());
+        target.await(target.client().leases().revoke(id));
       }
     }
   }
 
-  private static Set<Long> ids(MemberConnection member) {
-    return call(
-            member,
-            "LeaseLeases",
-            LeaseLeasesRequest.getDefaultInstance(),
-            LeaseLeasesResponse.getDefaultInstance())
-        .getLeasesList()
-        .stream()
-        .map(LeaseStatus::getID)
-        .collect(Collectors.toSet());
+  private static Set<Long> ids(RemoteCluster cluster) {
+    return Set.copyOf(cluster.await(cluster.client().leases().list()));
   }
 
-  private static LeaseTimeToLiveResponse timeToLive(
-      MemberConnection member, long id, boolean keys) {
-    return call(
-        member,
-        "LeaseTimeToLive",
-        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build(),
-        LeaseTimeToLiveResponse.getDefaultInstance());
-  }
-
-  private static <R extends Message> R call(
-      MemberConnection member, String method, Message request, R reply) {
-    return member.call("Lease", method, request, reply, CALL_LIMIT_SECONDS);
+  private static LeaseTimeToLiveResponse timeToLive(RemoteCluster cluster, long id, boolean keys) {
+    return cluster.call(
+        Rpc.LEASE_TIME_TO_LIVE,
+        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build());
   }
 }

@@ -1,33 +1,34 @@
 package io.mooring.cli.importing;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
-import io.mooring.api.etcdserverpb.WatchCreateRequest;
-import io.mooring.api.etcdserverpb.WatchRequest;
-import io.mooring.api.etcdserverpb.WatchResponse;
+import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.mvccpb.Event;
+import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.base.StartException;
-import io.mooring.net.client.MemberConnection;
-import io.mooring.net.client.MemberException;
-import io.vertx.core.Context;
-import io.vertx.core.Vertx;
-import io.vertx.grpc.client.GrpcClientResponse;
+import io.mooring.client.KeyRange;
+import io.mooring.client.MooringException;
+import io.mooring.client.Watch;
+import io.mooring.client.WatchEvent;
+import io.mooring.client.WatchListener;
+import io.mooring.client.WatchUpdate;
+import io.mooring.client.Watcher;
+import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches all keys of a member, and returns its changes one whole revision after the other. Used by
- * one thread, which waits for them.
+ * Watches all keys of a cluster, and returns its changes one whole revision after the other. Used
+ * by one thread, which waits for them.
  */
-final class RevisionWatch {
+final class RevisionWatch implements AutoCloseable {
 
-  /** Messages that may wait to be read. The member splits large ones where it can. */
+  /** Updates that may wait to be read. Then the listener blocks, and the client holds back. */
   private static final int AHEAD = 16;
 
   /**
@@ -37,116 +38,97 @@ final class RevisionWatch {
    */
   record Revision(long number, List<Event> events) {}
 
-  /** What the member has sent: a message, or the end with its reason. */
-  private record Received(@Nullable WatchResponse message, String end) {}
+  /** What the listener has got: the changes of whole revisions, or the end of the watch. */
+  private record Received(List<WatchEvent> events, @Nullable MooringException error) {}
 
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
-  private final Queue<Revision> complete = new ArrayDeque<>();
-
-  /** Changes of a revision that may continue in the next message. */
-  private List<Event> unfinished = new ArrayList<>();
-
-  /** Asks for one more message. */
-  private Runnable more = () -> {};
-
-  /** For {@link #open}, and for tests, which pass the messages. */
-  RevisionWatch() {}
+  private final Semaphore capacity = new Semaphore(AHEAD);
+  private final Queue<WatchEvent> unread = new ArrayDeque<>();
+  private final RemoteCluster source;
+  private final Watcher watcher;
 
   /**
    * Begins a watch.
    *
    * @param from the first revision to return; it may be in the future
    */
-  static RevisionWatch open(MemberConnection connection, long from) {
-    ByteString all = ByteString.copyFrom(new byte[1]);
-    WatchCreateRequest create =
-        WatchCreateRequest.newBuilder()
-            .setKey(all)
-            .setRangeEnd(all)
-            .setStartRevision(from)
-            .setFragment(true)
-            .build();
-    RevisionWatch watch = new RevisionWatch();
-    connection.await(
-        connection
-            .client()
-            .request(connection.target(), "Watch", "Watch", WatchResponse.getDefaultInstance())
-            .compose(
-                call -> {
-                  call.write(WatchRequest.newBuilder().setCreateRequest(create).build());
-                  return call.response().onSuccess(watch::receive);
-                }));
-    return watch;
-  }
+  RevisionWatch(RemoteCluster source, long from) {
+    this.source = source;
+    WatchListener listener =
+        new WatchListener() {
+          @Override
+          public void onUpdate(WatchUpdate update) {
+            capacity.acquireUninterruptibly();
+            received.add(new Received(update.events(), null));
+          }
 
-  private void receive(GrpcClientResponse<Message, WatchResponse> response) {
-    Context context = Vertx.currentContext();
-    response.pause();
-    response.handler(message -> received.add(new Received(message, "")));
-    response.exceptionHandler(cause -> received.add(new Received(null, String.valueOf(cause))));
-    response.endHandler(
-        end ->
-            received.add(new Received(null, response.status() + " " + response.statusMessage())));
-    more = () -> context.runOnContext(run -> response.fetch(1));
-    response.fetch(AHEAD);
+          @Override
+          public void onError(MooringException error) {
+            received.add(new Received(List.of(), error));
+          }
+        };
+    watcher = source.client().watch(Watch.of(KeyRange.all()).fromRevision(from), listener);
   }
 
   /**
    * Returns the next revision; null if there is none within the time.
    *
-   * @throws MemberException when the watch has ended, and may be opened again
-   * @throws StartException when the next revision is compacted
+   * @throws RemoteCluster.UnavailableException when the watch has ended, and may be opened again
+   * @throws StartException when the next revision is compacted, or must not be read
    */
   @Nullable Revision next(long limitMs) {
-    while (complete.isEmpty()) {
-      Received next = poll(limitMs);
-      if (next == null) {
-        return null;
-      }
-      if (next.message() == null) {
-        throw new MemberException("the source has ended the watch: " + next.end());
-      }
-      add(next.message());
-      more.run();
+    if (unread.isEmpty()) {
+      receive(limitMs);
     }
-    return complete.remove();
+    if (unread.isEmpty()) {
+      return null;
+    }
+    long number = unread.element().revision();
+    List<Event> events = new ArrayList<>();
+    while (!unread.isEmpty() && unread.element().revision() == number) {
+      events.add(message(unread.remove()));
+    }
+    return new Revision(number, events);
   }
 
-  private @Nullable Received poll(long limitMs) {
+  private void receive(long limitMs) {
+    Received next;
     try {
-      return received.poll(limitMs, TimeUnit.MILLISECONDS);
+      next = received.poll(limitMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       throw new StartException("interrupted");
     }
+    if (next == null) {
+      return;
+    }
+    if (next.error != null) {
+      throw next.error.reason() == MooringException.Reason.COMPACTED
+          ? new StartException(
+              "the source is compacted, and no longer has the next changes (%s). %s"
+                  .formatted(next.error.getMessage(), ImportCommand.BEGIN_AGAIN))
+          : source.explain(next.error);
+    }
+    unread.addAll(next.events);
+    capacity.release();
   }
 
-  /** Adds the changes of a message. */
-  void add(WatchResponse message) {
-    if (message.getCanceled()) {
-      if (message.getCompactRevision() > 0) {
-        throw new StartException(
-            "the source is compacted at revision %d, and no longer has the next changes. %s"
-                .formatted(message.getCompactRevision(), ImportCommand.BEGIN_AGAIN));
-      }
-      throw new MemberException("the source has cancelled the watch: " + message.getCancelReason());
-    }
-    for (Event event : message.getEventsList()) {
-      if (!unfinished.isEmpty() && revision(unfinished) != event.getKv().getModRevision()) {
-        finish();
-      }
-      unfinished.add(event);
-    }
-    if (!message.getFragment() && !unfinished.isEmpty()) {
-      finish();
-    }
+  private static Event message(WatchEvent event) {
+    KeyValue.Builder change =
+        KeyValue.newBuilder()
+            .setKey(UnsafeByteOperations.unsafeWrap(event.key().toArray()))
+            .setValue(UnsafeByteOperations.unsafeWrap(event.keyValue().value().toArray()))
+            .setModRevision(event.revision())
+            .setLease(event.keyValue().lease());
+    boolean put = event.type() == WatchEvent.Type.PUT;
+    return Event.newBuilder()
+        .setType(put ? Event.EventType.PUT : Event.EventType.DELETE)
+        .setKv(change)
+        .build();
   }
 
-  private void finish() {
-    complete.add(new Revision(revision(unfinished), unfinished));
-    unfinished = new ArrayList<>();
-  }
-
-  private static long revision(List<Event> events) {
-    return events.get(0).getKv().getModRevision();
+  @Override
+  public void close() {
+    watcher.close();
+    capacity.release(AHEAD); // for a call of the listener that is under way
   }
 }

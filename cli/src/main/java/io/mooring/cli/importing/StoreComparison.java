@@ -3,23 +3,24 @@ package io.mooring.cli.importing;
 import io.mooring.api.etcdserverpb.AuthStatusRequest;
 import io.mooring.api.etcdserverpb.AuthStatusResponse;
 import io.mooring.api.etcdserverpb.CompactionRequest;
-import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.HashKVRequest;
 import io.mooring.api.etcdserverpb.HashKVResponse;
 import io.mooring.base.StartException;
-import io.mooring.net.client.MemberConnection;
-import io.mooring.net.client.MemberException;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
+import java.time.Duration;
 
 /** Proves that a store has the same history as the one that it follows. */
 final class StoreComparison {
 
   /** For calls that read the whole store. */
-  private static final long HASH_LIMIT_SECONDS = 1_800;
+  private static final Duration HASH_LIMIT = Duration.ofMinutes(30);
 
-  private final MemberConnection source;
-  private final MemberConnection target;
+  private final RemoteCluster source;
+  private final RemoteCluster target;
 
-  StoreComparison(MemberConnection source, MemberConnection target) {
+  StoreComparison(RemoteCluster source, RemoteCluster target) {
     this.source = source;
     this.target = target;
   }
@@ -41,8 +42,7 @@ final class StoreComparison {
               .setRevision(wanted.getCompactRevision())
               .setPhysical(true)
               .build();
-      target.call(
-          "KV", "Compact", compaction, CompactionResponse.getDefaultInstance(), HASH_LIMIT_SECONDS);
+      target.call(Rpc.COMPACT, compaction, HASH_LIMIT);
       wanted = hash(source, at);
       found = hash(target, at);
     }
@@ -61,16 +61,11 @@ final class StoreComparison {
     return "%08x".formatted(found.getHash());
   }
 
-  private static HashKVResponse hash(MemberConnection member, long at) {
+  private static HashKVResponse hash(RemoteCluster member, long at) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(at).build();
     try {
-      return member.call(
-          "Maintenance",
-          "HashKV",
-          request,
-          HashKVResponse.getDefaultInstance(),
-          HASH_LIMIT_SECONDS);
-    } catch (MemberException e) {
+      return member.call(Rpc.HASH_KV, request, HASH_LIMIT);
+    } catch (UnavailableException e) {
       throw e;
     } catch (StartException e) {
       throw new StartException(
@@ -96,11 +91,7 @@ final class StoreComparison {
     }
   }
 
-  private static AuthStatusResponse users(MemberConnection member) {
-    return member.call(
-        "Auth",
-        "AuthStatus",
-        AuthStatusRequest.getDefaultInstance(),
-        AuthStatusResponse.getDefaultInstance());
+  private static AuthStatusResponse users(RemoteCluster member) {
+    return member.call(Rpc.AUTH_STATUS, AuthStatusRequest.getDefaultInstance());
   }
 }

@@ -6,18 +6,17 @@ import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.Compare.CompareResult;
 import io.mooring.api.etcdserverpb.Compare.CompareTarget;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
-import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.base.StartException;
 import io.mooring.cli.importing.RevisionWatch.Revision;
-import io.mooring.net.client.MemberConnection;
-import io.mooring.net.client.MemberException;
+import io.mooring.client.Get;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -32,11 +31,10 @@ final class StoreFollower {
 
   private static final long QUIET_MS = 500;
   private static final long REPORT_NS = TimeUnit.SECONDS.toNanos(5);
-  private static final long LOGIN_NS = TimeUnit.MINUTES.toNanos(1);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  private final MemberConnection source;
-  private final MemberConnection target;
+  private final RemoteCluster source;
+  private final RemoteCluster target;
   private final ImportedLeases leases;
   private final StoreComparison comparison;
   private final WritePipeline pipeline;
@@ -48,7 +46,7 @@ final class StoreFollower {
   /** The revision that was sent last. This and those before may have arrived without an answer. */
   private long sent;
 
-  StoreFollower(MemberConnection source, MemberConnection target, PrintStream out) {
+  StoreFollower(RemoteCluster source, RemoteCluster target, PrintStream out) {
     this.source = source;
     this.target = target;
     this.leases = new ImportedLeases(source, target);
@@ -61,16 +59,14 @@ final class StoreFollower {
    * Finds out where the target is, at the begin and after each interruption. Its leases come first,
    * since they expire.
    *
-   * @throws MemberException when one of the stores does not answer now
+   * @throws UnavailableException when one of the stores does not answer now
    * @throws StartException when the target cannot follow the source
    */
   void connect() {
     pipeline.clear();
-    target.logIn();
     long found = settledRevision();
     leases.resume();
-    source.logIn();
-    long newest = source.newestRevision();
+    long newest = newestRevision(source);
     if (found > newest) {
       throw new StartException(
           "the target is at revision %d, and the source only at %d. %s of this source"
@@ -112,13 +108,17 @@ final class StoreFollower {
   /**
    * Repeats the changes of the source until both are equal and the operator wants to switch.
    *
-   * @throws MemberException after an interruption; {@link #connect} comes next
+   * @throws UnavailableException after an interruption; {@link #connect} comes next
    * @throws StartException when the target cannot follow any longer
    */
   void follow(BooleanSupplier switching) {
-    RevisionWatch watch = RevisionWatch.open(source, revision + 1);
+    try (RevisionWatch watch = new RevisionWatch(source, revision + 1)) {
+      follow(watch, switching);
+    }
+  }
+
+  private void follow(RevisionWatch watch, BooleanSupplier switching) {
     long reportNs = System.nanoTime();
-    long loginNs = reportNs + LOGIN_NS;
     long reported = revision;
     while (true) {
       Revision next = watch.next(pipeline.isEmpty() ? QUIET_MS : 0);
@@ -128,10 +128,10 @@ final class StoreFollower {
         apply(next);
       } else if (!pipeline.isEmpty()) {
         confirm();
-      } else if (switching.getAsBoolean() && source.newestRevision() == revision) {
+      } else if (switching.getAsBoolean() && newestRevision(source) == revision) {
         leases.match();
         String hash = comparison.check(revision);
-        if (source.newestRevision() == revision) {
+        if (newestRevision(source) == revision) {
           out.printf(
               "equal at revision %d, HashKV %s: start the clients with the new address%n",
               revision, hash);
@@ -144,17 +144,12 @@ final class StoreFollower {
         out.println("the source has changed meanwhile: stop its clients");
       }
       long nowNs = System.nanoTime();
-      if (nowNs - loginNs >= 0) {
-        source.logIn();
-        target.logIn();
-        loginNs = nowNs + LOGIN_NS;
-      }
       if (nowNs - reportNs >= REPORT_NS) {
         confirmAll(); // a lease without keys may still get some
         leases.check();
         leases.match();
         // This also notices a source that is gone without closing the connection.
-        long behind = source.newestRevision() - revision;
+        long behind = newestRevision(source) - revision;
         if (revision != reported) {
           out.printf(
               "revision %d, %d behind, %.0f revisions a second%n",
@@ -218,7 +213,7 @@ final class StoreFollower {
       ByteString end = last.concat(ZERO);
       RangeRequest count =
           RangeRequest.newBuilder().setKey(first).setRangeEnd(end).setCountOnly(true).build();
-      if (target.range(count).getCount() == events.size()) {
+      if (target.call(Rpc.RANGE, count).getCount() == events.size()) {
         return DeleteRangeRequest.newBuilder().setKey(first).setRangeEnd(end).build();
       }
     }
@@ -227,21 +222,17 @@ final class StoreFollower {
 
   /** Returns the revision of the target after the request. */
   private long send(Message request) {
-    if (request instanceof PutRequest) {
-      return target
-          .call("KV", "Put", request, PutResponse.getDefaultInstance())
-          .getHeader()
-          .getRevision();
+    if (request instanceof PutRequest put) {
+      return target.call(Rpc.PUT, put).getHeader().getRevision();
     }
-    if (request instanceof TxnRequest) {
-      return target
-          .call("KV", "Txn", request, TxnResponse.getDefaultInstance())
-          .getHeader()
-          .getRevision();
+    if (request instanceof TxnRequest txn) {
+      return target.call(Rpc.TXN, txn).getHeader().getRevision();
     }
-    return target
-        .call("KV", "DeleteRange", request, DeleteRangeResponse.getDefaultInstance())
-        .getHeader()
-        .getRevision();
+    return target.call(Rpc.DELETE_RANGE, (DeleteRangeRequest) request).getHeader().getRevision();
+  }
+
+  /** Returns the newest revision of a cluster, by a linearizable read. */
+  static long newestRevision(RemoteCluster cluster) {
+    return cluster.await(cluster.client().execute(Get.key("\0").countOnly())).revision();
   }
 }

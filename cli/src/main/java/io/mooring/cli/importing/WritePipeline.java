@@ -10,11 +10,13 @@ import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.Event.EventType;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.cli.importing.RevisionWatch.Revision;
-import io.mooring.net.client.MemberConnection;
-import io.mooring.net.client.MemberException;
-import io.vertx.core.Future;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +36,12 @@ final class WritePipeline {
   /** Far below what a server accepts, since the conditions make a request larger. */
   private static final int MAX_BYTES = 64 << 10;
 
-  private final MemberConnection target;
+  private final RemoteCluster target;
   private final Deque<Write> writes = new ArrayDeque<>();
 
-  private record Write(Event change, TxnRequest request, Future<TxnResponse> answer) {}
+  private record Write(Event change, TxnRequest request, CompletableFuture<TxnResponse> answer) {}
 
-  WritePipeline(MemberConnection target) {
+  WritePipeline(RemoteCluster target) {
     this.target = target;
   }
 
@@ -66,8 +68,9 @@ final class WritePipeline {
     return change.getType() == EventType.DELETE;
   }
 
-  /** Forgets all requests, after the connection has failed. */
+  /** Forgets all requests after a failure, once the client has stopped trying each of them. */
   void clear() {
+    writes.forEach(write -> target.await(write.answer.handle((answer, failure) -> true)));
     writes.clear();
   }
 
@@ -76,29 +79,23 @@ final class WritePipeline {
     Event change = revision.events().get(0);
     Write before = writes.peekLast();
     TxnRequest request = request(change, before == null ? null : before.change);
-    writes.add(
-        new Write(
-            change,
-            request,
-            target
-                .client()
-                .call(target.target(), "KV", "Txn", request, TxnResponse.getDefaultInstance())));
+    writes.add(new Write(change, request, target.transport().call(Call.of(Rpc.TXN, request))));
   }
 
   /**
    * Waits for the answer to the oldest request.
    *
    * @return the revision that the change has got
-   * @throws MemberException if it is unknown whether the change was made
+   * @throws UnavailableException if it is unknown whether the change was made
    */
   long confirm() {
     Write oldest = writes.element();
     TxnResponse answer = target.await(oldest.answer);
     if (!answer.getSucceeded()) {
-      answer = target.call("KV", "Txn", oldest.request, TxnResponse.getDefaultInstance());
+      answer = target.call(Rpc.TXN, oldest.request);
     }
     if (!answer.getSucceeded()) {
-      throw new MemberException(
+      throw new UnavailableException(
           "the target has changed: it is at revision " + answer.getHeader().getRevision());
     }
     writes.remove();

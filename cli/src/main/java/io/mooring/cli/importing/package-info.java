@@ -1,4 +1,4 @@
-/** {@code mooring import}, which lets a store follow another one. Internal. */
+/** {@code mooring import}, which lets a store follow another one. Internal: not a supported API. */
 @NullMarked
 package io.mooring.cli.importing;
 

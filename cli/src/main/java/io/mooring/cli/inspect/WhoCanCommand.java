@@ -4,13 +4,6 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Role;
 import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.AuthRoleGetRequest;
-import io.mooring.api.etcdserverpb.AuthRoleGetResponse;
-import io.mooring.api.etcdserverpb.AuthRoleListRequest;
-import io.mooring.api.etcdserverpb.AuthRoleListResponse;
-import io.mooring.api.etcdserverpb.AuthUserGetRequest;
-import io.mooring.api.etcdserverpb.AuthUserGetResponse;
-import io.mooring.api.etcdserverpb.AuthUserListRequest;
-import io.mooring.api.etcdserverpb.AuthUserListResponse;
 import io.mooring.api.internalpb.AuthState;
 import io.mooring.api.internalpb.UserRecord;
 import io.mooring.cli.command.Command;
@@ -18,13 +11,15 @@ import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
+import io.mooring.client.Auth;
+import io.mooring.client.Bytes;
+import io.mooring.client.internal.Rpc;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.net.client.MemberConnection;
+import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.PrintStream;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import picocli.CommandLine;
@@ -49,10 +44,10 @@ final class WhoCanCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    KeyRange range = keys.range();
-    try (MemberConnection connection =
-        MemberConnection.open(options.values(invocation.environment()), Map.of())) {
-      print(readTable(connection), range, invocation.out());
+    var asked = keys.range();
+    KeyRange range = KeyRange.of(proto(asked.start()), proto(asked.end()));
+    try (RemoteCluster cluster = options.open(invocation)) {
+      print(readTable(cluster), range, invocation.out());
       return 0;
     }
   }
@@ -73,51 +68,30 @@ final class WhoCanCommand implements Command {
   }
 
   /** Reads the users and roles of the cluster. */
-  private static AuthTable readTable(MemberConnection connection) {
+  private static AuthTable readTable(RemoteCluster cluster) {
+    Auth auth = cluster.client().auth();
     AuthTable table =
         AuthTable.OFF.with(AuthState.newBuilder().setEnabled(true).setRevision(1).build());
-    AuthUserListResponse users =
-        connection.call(
-            "Auth",
-            "UserList",
-            AuthUserListRequest.getDefaultInstance(),
-            AuthUserListResponse.getDefaultInstance());
-    for (String name : users.getUsersList()) {
-      AuthUserGetResponse user =
-          connection.call(
-              "Auth",
-              "UserGet",
-              AuthUserGetRequest.newBuilder().setName(name).build(),
-              AuthUserGetResponse.getDefaultInstance());
-      table =
-          table.with(
-              UserRecord.newBuilder()
-                  .setUser(
-                      User.newBuilder()
-                          .setName(ByteString.copyFromUtf8(name))
-                          .addAllRoles(user.getRolesList()))
-                  .build());
+    for (String name : cluster.await(auth.users())) {
+      User.Builder user =
+          User.newBuilder()
+              .setName(ByteString.copyFromUtf8(name))
+              .addAllRoles(cluster.await(auth.rolesOf(name)));
+      table = table.with(UserRecord.newBuilder().setUser(user).build());
     }
-    AuthRoleListResponse roles =
-        connection.call(
-            "Auth",
-            "RoleList",
-            AuthRoleListRequest.getDefaultInstance(),
-            AuthRoleListResponse.getDefaultInstance());
-    for (String name : roles.getRolesList()) {
-      AuthRoleGetResponse role =
-          connection.call(
-              "Auth",
-              "RoleGet",
-              AuthRoleGetRequest.newBuilder().setRole(name).build(),
-              AuthRoleGetResponse.getDefaultInstance());
+    for (String name : cluster.await(auth.roles())) {
+      AuthRoleGetRequest request = AuthRoleGetRequest.newBuilder().setRole(name).build();
       table =
           table.with(
               Role.newBuilder()
                   .setName(ByteString.copyFromUtf8(name))
-                  .addAllKeyPermission(role.getPermList())
+                  .addAllKeyPermission(cluster.call(Rpc.ROLE_GET, request).getPermList())
                   .build());
     }
     return table;
+  }
+
+  private static ByteString proto(Bytes bytes) {
+    return ByteString.copyFrom(bytes.toArray());
   }
 }

@@ -1,4 +1,7 @@
-/** The commands that ask a running cluster about itself, and change nothing. Internal. */
+/**
+ * The commands that ask a running cluster about itself, and change nothing. Internal: not a
+ * supported API.
+ */
 @NullMarked
 package io.mooring.cli.inspect;
 

@@ -120,11 +120,6 @@ public final class Logging {
     }
   }
 
-  /** Turns all logging off. */
-  public static void silence() {
-    Configurator.initialize(new FixedConfiguration(Level.OFF));
-  }
-
   /** Changes the level of the installed configuration. Its outputs stay open. */
   public static void setLevel(Logs logs) {
     LoggerContext context = LoggerContext.getContext(false);

@@ -67,9 +67,11 @@ public final class StartTraining {
    *
    * @param directory absent or empty; the caller deletes it afterwards
    * @param loadSeconds how long the cluster works under load; 0 for no cluster
+   * @param commands runs the commands of a client against the member with this URL
    * @param terminal as for {@link MemberProcess#run}
    */
-  public static void run(Path directory, int loadSeconds, PrintStream terminal) {
+  public static void run(
+      Path directory, int loadSeconds, Consumer<String> commands, PrintStream terminal) {
     CompletableFuture<Void> limit =
         CompletableFuture.runAsync(
             () -> Runtime.getRuntime().halt(1),
@@ -86,6 +88,7 @@ public final class StartTraining {
       for (int i = 0; i < 2; i++) {
         try (Node node = start(config)) {
           sendRequests(vertx, node.clientPorts().get(0));
+          commands.accept("http://127.0.0.1:" + node.clientPorts().get(0));
         }
       }
     }

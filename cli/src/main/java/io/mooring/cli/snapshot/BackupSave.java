@@ -1,19 +1,17 @@
 package io.mooring.cli.snapshot;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
 import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.api.etcdserverpb.StatusRequest;
-import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
-import io.mooring.net.client.MemberConnection;
-import io.vertx.core.Context;
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
-import io.vertx.grpc.client.GrpcClientResponse;
-import io.vertx.grpc.common.GrpcStatus;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.client.internal.Stream;
+import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
@@ -26,7 +24,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -41,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * then it has a name of its own that ends with {@code .part}. So a backup job never finds half a
  * snapshot, and two commands may save to the same file.
  */
-final class BackupSave {
+final class BackupSave implements Stream.Observer<SnapshotResponse> {
 
   /** Messages of 32 KiB that may wait to be written. */
   private static final int AHEAD = 64;
@@ -53,16 +50,17 @@ final class BackupSave {
   private static final int MIB = 1 << 20;
 
   /** What the member has sent: a message, or the end with its reason. */
-  private record Event(@Nullable SnapshotResponse message, @Nullable String failure) {}
+  private record Event(@Nullable SnapshotResponse message, @Nullable MooringException failure) {}
 
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final MessageDigest digest = newDigest();
-  private final MemberConnection connection;
+  private final RemoteCluster connection;
   private final PrintStream err;
   private final Duration silence;
+  private volatile @Nullable Stream<?, ?> stream;
   private long fileBytes;
 
-  private BackupSave(MemberConnection connection, PrintStream err, Duration silence) {
+  private BackupSave(RemoteCluster connection, PrintStream err, Duration silence) {
     this.connection = connection;
     this.err = err;
     this.silence = silence;
@@ -72,13 +70,12 @@ final class BackupSave {
    * Saves a snapshot.
    *
    * @param file an absolute path
-   * @param options of the connection
    * @param err takes the progress
    * @param silence how long the member may pause once it has begun to send
    * @throws StartException when there is no complete snapshot; no file is left behind
    */
   static void run(
-      Path file, Map<String, String> options, PrintStream out, PrintStream err, Duration silence) {
+      Path file, RemoteCluster connection, PrintStream out, PrintStream err, Duration silence) {
     if (file.getParent() == null || Files.isDirectory(file)) {
       throw new StartException("snapshot save: " + file + " is a directory");
     }
@@ -88,10 +85,9 @@ final class BackupSave {
     Path part = file.resolveSibling(file.getFileName() + "." + UUID.randomUUID() + ".part");
     Thread interrupted = new Thread(() -> deleteQuietly(part), "remove-part");
     Runtime.getRuntime().addShutdownHook(interrupted);
-    try (MemberConnection connection = MemberConnection.open(options, Map.of())) {
+    try {
       BackupSave save = new BackupSave(connection, err, silence);
-      save.request();
-      save.store(part);
+      save.store(save.request(), part);
       Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
       try (FileChannel directory = FileChannel.open(file.getParent())) {
         directory.force(true);
@@ -128,47 +124,41 @@ final class BackupSave {
    * <p>Nothing limits the time until the first one, because the member may read a large store for
    * many minutes before. Other calls show whether there is a member at all, and still is.
    */
-  private void request() {
-    connection.call(
-        "Maintenance",
-        "Status",
-        StatusRequest.getDefaultInstance(),
-        StatusResponse.getDefaultInstance());
-    connection
-        .client()
-        .call(
-            connection.target(),
-            "Maintenance",
-            "Snapshot",
-            SnapshotRequest.getDefaultInstance(),
-            SnapshotResponse.getDefaultInstance(),
-            this::receive)
-        .onFailure(cause -> events.add(new Event(null, MemberConnection.text(cause))));
+  private Stream<?, ?> request() {
+    connection.await(connection.client().cluster().status());
+    return connection.transport().stream(Rpc.SNAPSHOT, SnapshotRequest.getDefaultInstance(), this);
   }
 
-  private Future<Void> receive(GrpcClientResponse<Message, SnapshotResponse> response) {
-    Context context = Vertx.currentContext();
-    response.pause();
-    response.handler(message -> events.add(new Event(message, null)));
-    response.exceptionHandler(cause -> events.add(new Event(null, MemberConnection.text(cause))));
-    response.endHandler(end -> events.add(new Event(null, reason(response))));
-    more = () -> context.runOnContext(run -> response.fetch(1));
-    response.fetch(AHEAD);
-    return Future.succeededFuture();
+  @Override
+  public void onMessage(SnapshotResponse message) {
+    events.add(new Event(message, null));
+    Stream<?, ?> known = stream;
+    if (known != null && events.size() >= AHEAD) {
+      known.pause();
+    }
   }
 
-  /** Asks for one more message. */
-  private Runnable more = () -> {};
+  @Override
+  public void onEnd(@Nullable MooringException failure) {
+    events.add(new Event(null, failure));
+  }
 
-  private static @Nullable String reason(GrpcClientResponse<?, ?> response) {
-    GrpcStatus status = response.status();
-    return status == null || status == GrpcStatus.OK
-        ? null
-        : status + " " + response.statusMessage();
+  /** Whether the member answers another call, be it with a refusal. */
+  private boolean responds() {
+    try {
+      BlockingClient.await(
+          connection
+              .transport()
+              .call(Call.of(Rpc.STATUS, StatusRequest.getDefaultInstance()).timeout(silence)));
+      return true;
+    } catch (MooringException e) {
+      return e.reason() != MooringException.Reason.UNAVAILABLE;
+    }
   }
 
   /** Writes the file. The last message is the digest of all others. */
-  private void store(Path part) throws IOException {
+  private void store(Stream<?, ?> from, Path part) throws IOException {
+    stream = from;
     try (FileChannel to =
         FileChannel.open(
             part,
@@ -187,7 +177,9 @@ final class BackupSave {
           long total = fileBytes + message.getRemainingBytes();
           err.printf("%d of %d MiB%n", fileBytes / MIB, total / MIB);
         }
-        more.run();
+        if (events.size() <= AHEAD / 2) {
+          from.resume();
+        }
       }
       if (!Arrays.equals(digest.digest(), last.toByteArray())) {
         throw new StartException("snapshot save: the snapshot arrived incomplete or damaged");
@@ -202,7 +194,7 @@ final class BackupSave {
       Event event = null;
       for (int waited = 0; event == null; waited++) {
         boolean limit = waited > 0 && waited % NOTES == 0;
-        if (limit && (fileBytes > 0 || !connection.responds(silence))) {
+        if (limit && (fileBytes > 0 || !responds())) {
           throw new StartException(
               "snapshot save: the member has sent nothing for " + silence.toSeconds() + " s");
         }
@@ -212,7 +204,8 @@ final class BackupSave {
         event = events.poll(silence.toNanos() / NOTES, TimeUnit.NANOSECONDS);
       }
       if (event.failure != null) {
-        throw new StartException("snapshot save: " + event.failure);
+        throw new StartException(
+            "snapshot save: " + connection.explain(event.failure).getMessage());
       }
       return event.message;
     } catch (InterruptedException e) {

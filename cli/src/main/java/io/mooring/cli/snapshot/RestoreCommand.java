@@ -114,7 +114,8 @@ final class RestoreCommand implements Command {
     Revisions revisions = revisions();
     if (mapSize != null) {
       err.println(
-          "mooring: initial-memory-map-size is accepted and has no effect: not applicable to Mooring");
+          "mooring: initial-memory-map-size is accepted and has no effect:"
+              + " not applicable to Mooring");
     }
     NodeConfig config = member();
     long startedNs = System.nanoTime();

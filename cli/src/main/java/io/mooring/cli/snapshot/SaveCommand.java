@@ -3,6 +3,7 @@ package io.mooring.cli.snapshot;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
+import io.mooring.member.bootstrap.RemoteCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine;
@@ -29,12 +30,9 @@ final class SaveCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    BackupSave.run(
-        file.toAbsolutePath(),
-        connection.values(invocation.environment()),
-        invocation.out(),
-        invocation.err(),
-        SILENCE);
+    try (RemoteCluster cluster = connection.open(invocation)) {
+      BackupSave.run(file.toAbsolutePath(), cluster, invocation.out(), invocation.err(), SILENCE);
+    }
     return 0;
   }
 }

@@ -1,4 +1,7 @@
-/** {@code mooring snapshot}, which saves, checks and restores backups. Internal. */
+/**
+ * {@code mooring snapshot}, which saves, checks and restores backups. Internal: not a supported
+ * API.
+ */
 @NullMarked
 package io.mooring.cli.snapshot;
 

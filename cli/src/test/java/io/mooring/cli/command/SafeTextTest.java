@@ -2,6 +2,7 @@ package io.mooring.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.vertx.core.json.JsonObject;
 import org.junit.jupiter.api.Test;
 
 class SafeTextTest {
@@ -24,6 +25,13 @@ class SafeTextTest {
   void bytesThatAreNoUtf8AreEscapedOneByOne() {
     byte[] bytes = {'a', (byte) 0xff, 0, (byte) 0xc3, (byte) 0xa9, (byte) 0xe2, (byte) 0x80};
     assertThat(SafeText.of(bytes)).isEqualTo("\"a\\xff\\x00\u00e9\\xe2\\x80\"");
+  }
+
+  @Test
+  void jsonIsSafeAndStillSaysTheSame() {
+    JsonObject object = new JsonObject().put("a", "\u001b\u009b\u202e\udb40\udc01\u00e9");
+    assertThat(SafeText.json(object)).matches("[ -~\u00e9]+");
+    assertThat(new JsonObject(SafeText.json(object))).isEqualTo(object);
   }
 
   @Test

@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.Event.EventType;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.cli.importing.RevisionWatch.Revision;
-import io.mooring.net.client.MemberConnection;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -24,13 +25,14 @@ class WritePipelineTest {
 
   @TempDir Path directory;
   private TestNode node;
-  private MemberConnection target;
+  private RemoteCluster target;
 
   @BeforeEach
   void start() {
     node = TestNode.start(directory, "memory");
     target =
-        MemberConnection.prepare(Map.of("endpoints", "127.0.0.1:" + node.clientPort()), Map.of());
+        new RemoteCluster(
+            Map.of("endpoints", "127.0.0.1:" + node.clientPort()), Duration.ofSeconds(30));
   }
 
   @AfterEach
@@ -46,7 +48,7 @@ class WritePipelineTest {
   }
 
   private boolean make(TxnRequest request) {
-    return target.call("KV", "Txn", request, TxnResponse.getDefaultInstance()).getSucceeded();
+    return target.call(Rpc.TXN, request).getSucceeded();
   }
 
   @Test
@@ -57,7 +59,7 @@ class WritePipelineTest {
     assertThat(make(WritePipeline.request(first, null))).isTrue();
     assertThat(make(WritePipeline.request(second, first))).isTrue();
     assertThat(make(WritePipeline.request(second, first))).isFalse();
-    assertThat(target.newestRevision()).isEqualTo(3);
+    assertThat(StoreFollower.newestRevision(target)).isEqualTo(3);
   }
 
   @Test
@@ -77,6 +79,6 @@ class WritePipelineTest {
     while (!pipeline.isEmpty()) {
       assertThat(pipeline.confirm()).isEqualTo(++confirmed);
     }
-    assertThat(confirmed).isEqualTo(999).isEqualTo(target.newestRevision());
+    assertThat(confirmed).isEqualTo(999).isEqualTo(StoreFollower.newestRevision(target));
   }
 }

@@ -10,6 +10,7 @@ import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.base.StartException;
 import io.mooring.eventloop.Loop;
+import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.net.http.WireFixture;
 import io.mooring.read.ReplyBuffer;
@@ -163,6 +164,10 @@ class BackupSaveTest {
   private void run(Path file, Duration silence) {
     PrintStream out = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
     PrintStream err = new PrintStream(notes, true, StandardCharsets.UTF_8);
-    BackupSave.run(file, Map.of("endpoints", "127.0.0.1:" + member.port()), out, err, silence);
+    try (RemoteCluster cluster =
+        new RemoteCluster(
+            Map.of("endpoints", "127.0.0.1:" + member.port()), Duration.ofSeconds(30))) {
+      BackupSave.run(file, cluster, out, err, silence);
+    }
   }
 }

@@ -1,25 +1,20 @@
 package io.mooring.member.bootstrap;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.api.etcdserverpb.RangeResponse;
-import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
+import io.mooring.client.Get;
+import io.mooring.client.KeyValue;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Registry;
 import io.mooring.machine.cluster.MemberIds;
-import io.mooring.net.client.MemberConnection;
-import io.mooring.net.client.MemberException;
+import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,13 +43,13 @@ public final class RegistryDiscovery {
 
   private final NodeConfig config;
   private final Registry registry;
-  private final MemberConnection connection;
+  private final RemoteCluster connection;
   private final BooleanSupplier aborted;
   private final String prefix;
   private final String ownKey;
 
   private RegistryDiscovery(
-      NodeConfig config, Registry registry, MemberConnection connection, BooleanSupplier aborted) {
+      NodeConfig config, Registry registry, RemoteCluster connection, BooleanSupplier aborted) {
     this.config = config;
     this.aborted = aborted;
     this.registry = registry;
@@ -76,7 +71,8 @@ public final class RegistryDiscovery {
     if (registry == null) {
       return config;
     }
-    try (MemberConnection connection = MemberConnection.prepare(registry.options(), Map.of())) {
+    try (RemoteCluster connection =
+        new RemoteCluster(registry.options(), Duration.ofNanos(registry.timeoutNs()))) {
       return config.withMembers(
           new RegistryDiscovery(config, registry, connection, aborted).join());
     }
@@ -86,12 +82,10 @@ public final class RegistryDiscovery {
   private Map<String, List<URI>> join() {
     for (long pauseMs = POLL_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
       try {
-        connection.logIn();
         return waitForAll();
-      } catch (MemberException e) {
+      } catch (UnavailableException e) {
         LOG.warn("discovery: {}; trying again in {} ms", e.getMessage(), pauseMs);
         pause(pauseMs);
-        connection.reconnect();
       }
     }
   }
@@ -133,13 +127,11 @@ public final class RegistryDiscovery {
   }
 
   private int size() {
-    RangeRequest request =
-        RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(prefix + "_config/size")).build();
-    RangeResponse answer = range(request);
-    if (answer.getKvsCount() == 0) {
+    Optional<KeyValue> row = connection.await(connection.client().get(prefix + "_config/size"));
+    if (row.isEmpty()) {
       throw new StartException("discovery: size key not found: set " + ROOT + "TOKEN/_config/size");
     }
-    String value = answer.getKvs(0).getValue().toStringUtf8().strip();
+    String value = row.get().value().toString().strip();
     if (!value.matches("[1-9][0-9]{0,3}")) {
       throw new StartException("discovery: size key is bad: \"" + value + "\" is not a number");
     }
@@ -148,34 +140,24 @@ public final class RegistryDiscovery {
 
   /** Returns the rows of the registered members, in the order of their registration. */
   private List<KeyValue> members() {
-    ByteString from = ByteString.copyFromUtf8(prefix + "members/");
-    ByteString to = ByteString.copyFromUtf8(prefix + "members0"); // 0 follows /
-    List<KeyValue> rows =
-        new ArrayList<>(
-            range(RangeRequest.newBuilder().setKey(from).setRangeEnd(to).build()).getKvsList());
-    rows.sort(Comparator.comparingLong(KeyValue::getCreateRevision));
-    return rows;
+    Get rows = Get.prefix(prefix + "members/").ascending(Get.Sort.CREATE_REVISION);
+    return connection.await(connection.client().execute(rows)).keyValues();
   }
 
   private boolean isIn(List<KeyValue> members) {
-    return members.stream().anyMatch(row -> row.getKey().toStringUtf8().equals(ownKey));
+    return members.stream().anyMatch(row -> row.key().toString().equals(ownKey));
   }
 
   private void register() {
     List<String> urls = PeerUrls.texts(config.urls().advertisePeer());
     String value = String.join(",", urls.stream().map(url -> config.name() + "=" + url).toList());
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(ownKey))
-            .setValue(ByteString.copyFromUtf8(value))
-            .build();
-    connection.call("KV", "Put", put, PutResponse.getDefaultInstance(), seconds());
+    connection.await(connection.client().put(ownKey, value));
   }
 
   private Map<String, List<URI>> parse(List<KeyValue> rows) {
     Map<String, List<URI>> members = new LinkedHashMap<>();
     for (KeyValue row : rows) {
-      String value = row.getValue().toStringUtf8().strip();
+      String value = row.value().toString().strip();
       Map<String, List<URI>> member = new LinkedHashMap<>();
       for (String part : value.split(",", -1)) {
         int equals = part.indexOf('=');
@@ -202,14 +184,6 @@ public final class RegistryDiscovery {
     } catch (IllegalArgumentException e) {
       return null;
     }
-  }
-
-  private RangeResponse range(RangeRequest request) {
-    return connection.call("KV", "Range", request, RangeResponse.getDefaultInstance(), seconds());
-  }
-
-  private long seconds() {
-    return Math.max(1, TimeUnit.NANOSECONDS.toSeconds(registry.timeoutNs()));
   }
 
   private static StartException full(int size) {

@@ -2,9 +2,6 @@ package io.mooring.net.tls;
 
 import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.net.KeyCertOptions;
-import io.vertx.core.net.TrustOptions;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
@@ -83,29 +80,29 @@ public final class ClientTls {
     return null;
   }
 
-  /** Returns the options of connections with Vert.x. */
-  public HttpClientOptions options() {
-    HttpClientOptions options =
-        new HttpClientOptions().setSsl(true).setUseAlpn(true).setVerifyHost(verifies);
-    if (key != null) {
-      options.setKeyCertOptions(KeyCertOptions.wrap(new ReloadableKeyManager(key)));
-    }
-    return trust == null ? options : options.setTrustOptions(TrustOptions.wrap(trust));
+  /** Whether the certificate of the server is checked. */
+  public boolean verifies() {
+    return verifies;
+  }
+
+  /** Returns the context for connections with the client library. */
+  public SSLContext context() {
+    return context(key == null ? null : new ReloadableKeyManager(key));
   }
 
   /** Returns a factory for connections with the JDK alone. */
   public SSLSocketFactory sockets() {
-    return sockets(key == null ? null : new ReloadableKeyManager(key));
+    return context().getSocketFactory();
   }
 
-  SSLSocketFactory sockets(@Nullable KeyManager keys) {
+  SSLContext context(@Nullable KeyManager keys) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(
           keys == null ? null : new KeyManager[] {keys},
           trust == null ? null : new TrustManager[] {trust},
           null);
-      return context.getSocketFactory();
+      return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java platform has TLS", e);
     }

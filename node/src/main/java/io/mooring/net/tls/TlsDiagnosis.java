@@ -109,7 +109,10 @@ public final class TlsDiagnosis {
 
   private SSLSocket handshake(Socket socket) throws IOException {
     SSLSocket secure =
-        (SSLSocket) tls.sockets(new RecordingKeyManager()).createSocket(socket, host, port, true);
+        (SSLSocket)
+            tls.context(new RecordingKeyManager())
+                .getSocketFactory()
+                .createSocket(socket, host, port, true);
     SSLParameters parameters = secure.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     secure.setSSLParameters(parameters);

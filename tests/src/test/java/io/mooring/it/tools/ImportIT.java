@@ -65,7 +65,7 @@ class ImportIT {
           load.begin();
           move.awaitOutput("revisions a second");
           first.kill9();
-          move.awaitOutput("waiting: 127.0.0.1:" + port, "waiting: /127.0.0.1:" + port);
+          move.awaitOutput("waiting: http://127.0.0.1:" + port);
         }
         mooring = ServerProcess.mooring(data, port);
         move.awaitOutput("connected again");

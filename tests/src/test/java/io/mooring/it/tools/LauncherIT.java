@@ -3,10 +3,16 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mooring.it.ServerProcess;
+import io.mooring.testing.Tools;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +49,27 @@ class LauncherIT {
     }
     assertThat(process.exitValue()).as(Files.readString(out) + Files.readString(err)).isZero();
     assertThat(Files.readString(out)).startsWith("Mooring Version: ").doesNotContain("warning");
+  }
+
+  /** Its classes would cost every start a tenth of a second. */
+  @Test
+  void aMemberLoadsNoPicocli() throws Exception {
+    Path classes = temp.resolve("classes");
+    int port = Tools.freePort();
+    List<String> command = new ArrayList<>(ServerProcess.javaCommand());
+    command.add(1, "-Xlog:class+load:file=" + classes);
+    command.addAll(
+        List.of(
+            "--data-dir=" + temp.resolve("data"),
+            "--listen-client-urls=" + ServerProcess.url(port),
+            "--advertise-client-urls=" + ServerProcess.url(port),
+            "--listen-peer-urls=" + ServerProcess.url(0)));
+    try (ServerProcess server = ServerProcess.run(command, Map.of(), port)) {
+      server.awaitOutput("ready to serve client requests");
+    }
+    assertThat(Files.readAllLines(classes))
+        .anyMatch(line -> line.contains(" io.mooring.server.Main "))
+        .noneMatch(line -> line.contains(" picocli."));
   }
 
   @ParameterizedTest

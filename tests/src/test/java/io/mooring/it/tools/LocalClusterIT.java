@@ -7,6 +7,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.cli.Terminal;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.RawClient;
 import java.io.IOException;
@@ -96,6 +97,11 @@ class LocalClusterIT {
     assertThat(cluster(1, "status")).containsPattern("infra2 +- +stopped");
     assertThat(cluster(1, "kill", "2")).contains("infra2 does not run");
     put(32379 + offset, "without");
+    Terminal status = new Terminal();
+    assertThat(status.run("status --endpoints 127.0.0.1:" + (2379 + offset))).isEqualTo(1);
+    assertThat(status.out())
+        .containsPattern("infra2 .* no answer")
+        .containsPattern("infra3 .* MiB");
     assertThat(cluster(0, "restart", "2")).containsPattern("infra2 +\\d+ +running");
     assertThat(get(22379 + offset, "without")).isEqualTo(1);
 
@@ -124,6 +130,8 @@ class LocalClusterIT {
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
       demo.awaitOutput("nothing is left behind");
       assertThat(get(22379 + offset, "/services/")).isEqualTo(10);
+      assertThat(new Terminal().output("services cart --endpoints 127.0.0.1:" + (2379 + offset)))
+          .containsPattern("cart +10.0.0.\\d+:8080 +UP");
       demo.sigterm();
       assertThat(demo.awaitEnd()).isZero();
     }

@@ -1,0 +1,66 @@
+package io.mooring.cli.command;
+
+import io.mooring.client.MooringException;
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.time.Duration;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** A command that makes a few calls to a running cluster, and prints text or JSON. */
+public abstract class ClientCommand implements Command {
+
+  /** The exit code when the key or service that was asked for does not exist. */
+  protected static final int NOT_FOUND = 3;
+
+  /** The exit code of a write that was sent and not answered. */
+  private static final int OUTCOME_UNKNOWN = 4;
+
+  @Option(
+      names = {"-w", "--write-out"},
+      order = 90,
+      paramLabel = "FORMAT",
+      description = "simple, or json for one object a line [simple]")
+  private String format = "simple";
+
+  @Option(
+      names = "--command-timeout",
+      order = 120,
+      paramLabel = "DURATION",
+      description = "for each call, such as 500ms or 1m [10s]")
+  private String timeout = "10s";
+
+  @Mixin private ConnectionOptions connection = new ConnectionOptions();
+
+  /**
+   * Checks the remaining arguments, and makes the calls. Nothing is connected before the first.
+   *
+   * @return the exit code
+   * @throws MooringException when a call fails
+   */
+  protected abstract int run(RemoteCluster cluster, Invocation invocation);
+
+  /** Whether the output is JSON. */
+  protected final boolean json() {
+    return format.equals("json");
+  }
+
+  @Override
+  public final int run(Invocation invocation) {
+    // etcdctl's "table" is accepted, since the commands that have rows print a table anyway.
+    if (!format.matches("simple|table|json")) {
+      throw UsageException.invalid("write-out", format, "must be simple or json");
+    }
+    Duration limit = Values.duration("command-timeout", timeout);
+    try (RemoteCluster cluster = connection.open(invocation, limit)) {
+      try {
+        return run(cluster, invocation);
+      } catch (MooringException e) {
+        if (e.reason() != MooringException.Reason.OUTCOME_UNKNOWN) {
+          throw cluster.explain(e);
+        }
+        invocation.err().println("mooring: " + SafeText.message(String.valueOf(e.getMessage())));
+        return OUTCOME_UNKNOWN;
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.mooring.cli.keys;
+
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.RangeOptions;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.client.Delete;
+import io.mooring.client.DeleteResult;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.PrintStream;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring del}. */
+@CommandLine.Command(
+    name = "del",
+    description = {
+      "Deletes a key or a range of keys, and prints how many there were.",
+      "",
+      "The exit code is 4 if the delete was sent and not answered: it may have been applied."
+    })
+public final class DelCommand extends ClientCommand {
+
+  @Mixin private RangeOptions keys = new RangeOptions();
+
+  @Option(names = "--prev-kv", order = 10, description = "prints the deleted keys and values")
+  private boolean previous;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    // This is what a script makes of an unset variable.
+    if (keys.isEmptyPrefix()) {
+      throw UsageException.invalid(
+          "del: the prefix is empty; to delete every key, say: mooring del '' --from-key");
+    }
+    Delete delete = Delete.of(keys.range());
+    DeleteResult result =
+        cluster.client().blocking().execute(previous ? delete.withPrevious() : delete);
+    PrintStream out = invocation.out();
+    if (json()) {
+      JsonObject object =
+          new JsonObject().put("revision", result.revision()).put("deleted", result.deleted());
+      if (previous) {
+        object.put("previous", result.previous().stream().map(KeyPrinter::json).toList());
+      }
+      out.println(SafeText.json(object));
+    } else {
+      out.println(result.deleted());
+      result.previous().forEach(old -> KeyPrinter.lines(old, out));
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,175 @@
+package io.mooring.cli.keys;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.RangeOptions;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.PrintStream;
+import java.util.Iterator;
+import java.util.Locale;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring get}. */
+@CommandLine.Command(
+    name = "get",
+    description = {
+      "Prints a key and its value, or a range of keys.",
+      "",
+      "Each is one line. What is not printable text stands in quotes, with escapes such as \\n and"
+          + " \\xff. The exit code is 3 if a single KEY does not exist."
+    })
+public final class GetCommand extends ClientCommand {
+
+  @Mixin private RangeOptions keys = new RangeOptions();
+
+  @Option(
+      names = "--rev",
+      order = 10,
+      paramLabel = "N",
+      description = "as they were at this revision")
+  private String revision = "0";
+
+  @Option(names = "--limit", order = 11, paramLabel = "N", description = "at most so many keys")
+  private String limit = "0";
+
+  @Option(
+      names = "--sort-by",
+      order = 12,
+      paramLabel = "FIELD",
+      description = "key, create, modify, version or value [key]")
+  private String sortBy = "key";
+
+  @Option(
+      names = "--order",
+      order = 13,
+      paramLabel = "ORDER",
+      description = "ascend or descend [ascend]")
+  private String order = "ascend";
+
+  @Option(
+      names = "--consistency",
+      order = 14,
+      paramLabel = "l|s",
+      description = "s reads from one member, also without a leader [l]")
+  private String consistency = "l";
+
+  @Option(names = "--keys-only", order = 20, description = "prints no values")
+  private boolean keysOnly;
+
+  @Option(names = "--count-only", order = 21, description = "prints the number of keys")
+  private boolean countOnly;
+
+  @Option(
+      names = "--print-value-only",
+      order = 22,
+      description = "prints no keys; a pipe or file gets the exact bytes")
+  private boolean valueOnly;
+
+  @Option(
+      names = "--raw",
+      order = 23,
+      description = "as --print-value-only, without a newline after the value")
+  private boolean raw;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    boolean values = valueOnly || raw;
+    if (Stream.of(keysOnly, countOnly, values).filter(on -> on).count() > 1 || (values && json())) {
+      throw UsageException.syntax(
+          "give only one of --keys-only, --count-only and --print-value-only;"
+              + " values alone have no JSON");
+    }
+    KeyRange range = keys.range();
+    Get get = request(range);
+    BlockingClient client = cluster.client().blocking();
+    if (countOnly) {
+      long count = client.execute(get.countOnly()).count();
+      invocation.out().println(json() ? new JsonObject().put("count", count) : count);
+      return 0;
+    }
+    boolean single = range.end().size() == 0;
+    // In the order of the keys, a range of any size comes page by page.
+    Iterator<KeyValue> found =
+        single || !sortBy.equalsIgnoreCase("key") || isDescending()
+            ? client.execute(sorted(get)).keyValues().iterator()
+            : client.scan(get).iterator();
+    if (single && !found.hasNext()) {
+      invocation.err().println("mooring: no such key: " + SafeText.of(range.start().toArray()));
+      return NOT_FOUND;
+    }
+    boolean exact = !invocation.host().writesTerminal();
+    while (found.hasNext()) {
+      print(found.next(), exact, invocation.out());
+      if (invocation.out().checkError()) {
+        throw new StartException("get: the output is closed, or cannot be written");
+      }
+    }
+    return 0;
+  }
+
+  private Get request(KeyRange range) {
+    long at = Values.number("rev", revision, 0, Long.MAX_VALUE);
+    long most = Values.number("limit", limit, 0, Long.MAX_VALUE);
+    if (!consistency.matches("[ls]")) {
+      throw UsageException.invalid("consistency", consistency, "must be l or s");
+    }
+    Get get = Get.of(range);
+    get = at == 0 ? get : get.atRevision(at);
+    get = most == 0 ? get : get.limit(most);
+    get = keysOnly ? get.keysOnly() : get;
+    return consistency.equals("s") ? get.serializable() : get;
+  }
+
+  private Get sorted(Get get) {
+    Get.Sort field =
+        switch (sortBy.toLowerCase(Locale.ROOT)) {
+          case "key" -> Get.Sort.KEY;
+          case "create" -> Get.Sort.CREATE_REVISION;
+          case "modify" -> Get.Sort.MOD_REVISION;
+          case "version" -> Get.Sort.VERSION;
+          case "value" -> Get.Sort.VALUE;
+          default ->
+              throw UsageException.invalid(
+                  "sort-by", sortBy, "must be key, create, modify, version or value");
+        };
+    return isDescending() ? get.descending(field) : get.ascending(field);
+  }
+
+  private boolean isDescending() {
+    if (!order.matches("(?i)ascend|descend")) {
+      throw UsageException.invalid("order", order, "must be ascend or descend");
+    }
+    return order.equalsIgnoreCase("descend");
+  }
+
+  private void print(KeyValue found, boolean exact, PrintStream out) {
+    if (json()) {
+      JsonObject object = KeyPrinter.json(found);
+      if (keysOnly) {
+        object.remove("value");
+      }
+      out.println(SafeText.json(object));
+    } else if (keysOnly) {
+      KeyPrinter.line(found.key(), out);
+    } else if (!valueOnly && !raw) {
+      KeyPrinter.lines(found, out);
+    } else if (exact) {
+      out.writeBytes(found.value().toArray());
+      out.print(raw ? "" : "\n");
+    } else {
+      KeyPrinter.line(found.value(), out);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.mooring.cli.keys;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Bytes;
+import io.mooring.client.Put;
+import io.mooring.client.PutResult;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring put}. */
+@CommandLine.Command(
+    name = "put",
+    description = {
+      "Writes a key.",
+      "",
+      "Put -- before a key or value that begins with a dash. The exit code is 4 if the write was"
+          + " sent and not answered, so that it may have been applied."
+    })
+public final class PutCommand extends ClientCommand {
+
+  /** Far above what a server accepts by default. An endless input must not fill the heap. */
+  private static final int MAX_INPUT_MIB = 64;
+
+  @Parameters(index = "0", paramLabel = "KEY", description = "any text")
+  private String key = "";
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "VALUE",
+      description = "[the bytes of the standard input]")
+  private @Nullable String value;
+
+  @Option(
+      names = "--ttl",
+      order = 1,
+      paramLabel = "DURATION",
+      description = "deletes the key after this time, such as 30s, by a new lease")
+  private @Nullable String ttl;
+
+  @Option(
+      names = "--lease",
+      order = 2,
+      paramLabel = "ID",
+      description = "attaches the key to this lease, in hexadecimal")
+  private @Nullable String lease;
+
+  @Option(names = "--ignore-lease", order = 3, description = "keeps the lease that the key has")
+  private boolean keepLease;
+
+  @Option(names = "--prev-kv", order = 4, description = "prints what the key held before")
+  private boolean previous;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    if (Stream.of(ttl != null, lease != null, keepLease).filter(on -> on).count() > 1) {
+      throw UsageException.syntax("give only one of --ttl, --lease and --ignore-lease");
+    }
+    if (key.isEmpty()) {
+      throw UsageException.invalid("the key is empty");
+    }
+    Put put =
+        Put.of(
+            Values.bytes("KEY", key),
+            value == null ? read(invocation) : Values.bytes("VALUE", value));
+    long leaseId = leaseId(cluster);
+    put = leaseId == 0 ? put : put.withLease(leaseId);
+    put = keepLease ? put.keepLease() : put;
+    put = previous ? put.withPrevious() : put;
+    print(cluster.client().blocking().execute(put), leaseId, invocation.out());
+    return 0;
+  }
+
+  private static Bytes read(Invocation invocation) {
+    if (invocation.host().readsTerminal()) {
+      invocation.err().println("type the value, and end it with Ctrl-D");
+    }
+    try {
+      byte[] bytes = invocation.in().readNBytes(MAX_INPUT_MIB << 20);
+      if (bytes.length == MAX_INPUT_MIB << 20) {
+        throw UsageException.invalid("put: the value has " + MAX_INPUT_MIB + " MiB or more");
+      }
+      return Bytes.of(bytes);
+    } catch (IOException e) {
+      throw new StartException("put: cannot read the standard input: " + e.getMessage());
+    }
+  }
+
+  /** Returns the lease of the key, which {@code --ttl} grants; 0 for none. */
+  private long leaseId(RemoteCluster cluster) {
+    if (ttl != null) {
+      return cluster.await(cluster.client().leases().grant(Values.duration("ttl", ttl))).id();
+    }
+    if (lease != null && !lease.matches("\\p{XDigit}{1,16}")) {
+      throw UsageException.invalid("lease", lease, "must be up to 16 hexadecimal digits");
+    }
+    return lease == null ? 0 : Long.parseUnsignedLong(lease, 16);
+  }
+
+  private void print(PutResult result, long leaseId, PrintStream out) {
+    if (json()) {
+      JsonObject object = new JsonObject().put("revision", result.revision());
+      if (leaseId != 0) {
+        object.put("lease", Long.toHexString(leaseId));
+      }
+      result.previous().ifPresent(old -> object.put("previous", KeyPrinter.json(old)));
+      out.println(SafeText.json(object));
+    } else {
+      out.println(ttl == null ? "OK" : "OK, with lease " + Long.toHexString(leaseId));
+      result.previous().ifPresent(old -> KeyPrinter.lines(old, out));
+    }
+  }
+}

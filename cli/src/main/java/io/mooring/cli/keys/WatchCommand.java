@@ -1,0 +1,126 @@
+package io.mooring.cli.keys;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.RangeOptions;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.MooringException;
+import io.mooring.client.Watch;
+import io.mooring.client.WatchEvent;
+import io.mooring.client.WatchListener;
+import io.mooring.client.WatchUpdate;
+import io.mooring.client.Watcher;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.PrintStream;
+import java.util.concurrent.CompletableFuture;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring watch}. */
+@CommandLine.Command(
+    name = "watch",
+    description = {
+      "Prints each change of a key or a range of keys, until Ctrl-C.",
+      "",
+      "A change is three lines: PUT or DELETE, the key, and the value. When a member fails, the"
+          + " watch goes on with another or waits for it, and misses nothing. If the changes it"
+          + " needs are compacted, it says so and exits with 1."
+    })
+public final class WatchCommand extends ClientCommand {
+
+  @Mixin private RangeOptions keys = new RangeOptions();
+
+  @Option(
+      names = "--rev",
+      order = 10,
+      paramLabel = "N",
+      description = "begins with the changes of this revision")
+  private String revision = "0";
+
+  @Option(
+      names = "--prev-kv",
+      order = 11,
+      description = "also prints the key and value before each change")
+  private boolean previous;
+
+  @Option(
+      names = "--max-events",
+      order = 12,
+      paramLabel = "N",
+      description = "exits with 0 after so many changes")
+  private String maxEvents = Long.toString(Long.MAX_VALUE);
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    long from = Values.number("rev", revision, 0, Long.MAX_VALUE);
+    Printer printer =
+        new Printer(invocation.out(), Values.number("max-events", maxEvents, 1, Long.MAX_VALUE));
+    KeyRange range = keys.range();
+    // A wrong address is an error at once. The watch itself would wait for the cluster.
+    cluster.client().blocking().execute(Get.of(KeyRange.key(range.start())).countOnly());
+    Watch watch = Watch.of(range);
+    watch = from == 0 ? watch : watch.fromRevision(from);
+    try (Watcher watcher =
+        cluster.client().watch(previous ? watch.withPrevious() : watch, printer)) {
+      cluster.await(watcher.ready());
+      return cluster.await(printer.exitCode);
+    }
+  }
+
+  /** Runs on a thread of the client, which holds the watch back while the output is slow. */
+  private final class Printer implements WatchListener {
+
+    final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
+    private final PrintStream out;
+    private long left;
+
+    Printer(PrintStream out, long events) {
+      this.out = out;
+      this.left = events;
+    }
+
+    @Override
+    public void onUpdate(WatchUpdate update) {
+      for (WatchEvent event : update.events()) {
+        if (exitCode.isDone()) {
+          return;
+        }
+        print(event);
+        if (out.checkError()) {
+          exitCode.completeExceptionally(
+              new StartException("watch: the output is closed, or cannot be written"));
+        } else if (--left == 0) {
+          exitCode.complete(0);
+        }
+      }
+    }
+
+    @Override
+    public void onError(MooringException error) {
+      exitCode.completeExceptionally(error);
+    }
+
+    private void print(WatchEvent event) {
+      if (json()) {
+        JsonObject object = new JsonObject().put("type", event.type().name());
+        if (event.type() == WatchEvent.Type.PUT) {
+          object.mergeIn(KeyPrinter.json(event.keyValue()));
+        } else {
+          KeyPrinter.put(object, "key", event.key()).put("mod_revision", event.revision());
+        }
+        event.previous().ifPresent(old -> object.put("previous", KeyPrinter.json(old)));
+        out.println(SafeText.json(object));
+      } else {
+        out.println(event.type());
+        event.previous().ifPresent(old -> KeyPrinter.lines(old, out));
+        KeyPrinter.lines(event.keyValue(), out);
+      }
+    }
+  }
+}

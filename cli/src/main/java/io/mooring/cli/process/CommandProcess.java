@@ -1,0 +1,50 @@
+package io.mooring.cli.process;
+
+import io.mooring.cli.command.Invocation;
+import io.netty.util.internal.logging.InternalLoggerFactory;
+import io.netty.util.internal.logging.JdkLoggerFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.logging.LogManager;
+
+/** A process that runs one command and nothing else. */
+public final class CommandProcess implements Invocation.Host {
+
+  @Override
+  public void onStopSignal(Runnable action) {
+    Signals.onStop(action);
+  }
+
+  /** Keeps the libraries away from Log4j, whose start takes as long as all the rest of a get. */
+  @Override
+  public void silenceLog() {
+    System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+    System.setProperty("slf4j.internal.verbosity", "WARN");
+    System.setProperty(
+        "vertx.logger-delegate-factory-class-name", "io.vertx.core.logging.JULLogDelegateFactory");
+    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
+    LogManager.getLogManager().reset();
+  }
+
+  @Override
+  public boolean readsTerminal() {
+    return isTerminal(0);
+  }
+
+  @Override
+  public boolean writesTerminal() {
+    return isTerminal(1);
+  }
+
+  /** The JDK only tells whether both streams are terminals. */
+  @SuppressWarnings("SystemConsoleNull") // where it is never null, all output is escaped: no harm
+  private static boolean isTerminal(int descriptor) {
+    try {
+      String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
+      return device.matches("/dev/(pts/|tty|console).*");
+    } catch (IOException e) {
+      return System.console() != null;
+    }
+  }
+}

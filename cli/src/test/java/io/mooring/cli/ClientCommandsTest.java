@@ -1,0 +1,207 @@
+package io.mooring.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.base.StartException;
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.mooring.net.http.WireFixture;
+import io.mooring.read.ReplyBuffer;
+import io.mooring.testing.TestNode;
+import io.mooring.testing.Tools;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** get, put, del, watch, status and services, against one member. Each test has its own keys. */
+class ClientCommandsTest {
+
+  private static TestNode node;
+  private static String endpoint;
+
+  private final Terminal terminal = terminal();
+
+  @BeforeAll
+  static void start(@TempDir Path directory) {
+    node = TestNode.start(directory, "memory");
+    endpoint = "127.0.0.1:" + node.clientPort();
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  private static Terminal terminal() {
+    return new Terminal().environment(Map.of("ETCDCTL_ENDPOINTS", endpoint));
+  }
+
+  private JsonObject json(String line) {
+    return new JsonObject(terminal.output(line + " -w json"));
+  }
+
+  @Test
+  void aKeyIsWrittenReadAndDeleted() {
+    long first = json("put one a").getLong("revision");
+    assertThat(terminal.output("put --prev-kv -- one -b")).isEqualTo("OK\none\na\n");
+    assertThat(terminal.output("get one")).isEqualTo("one\n-b\n");
+    assertThat(json("get one --rev " + first).getMap())
+        .containsAllEntriesOf(Map.of("key", "one", "value", "a", "version", 1));
+    assertThat(terminal.output("del one --prev-kv")).isEqualTo("1\none\n-b\n");
+    assertThat(json("del one").getLong("deleted")).isZero();
+    assertThat(terminal.run("get one")).isEqualTo(3);
+    assertThat(terminal.err()).isEqualTo("mooring: no such key: one\n");
+    assertThatThrownBy(() -> terminal.run("get one --rev 999999"))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining("future revision");
+  }
+
+  @Test
+  void rangesAreThoseOfEtcdctl() {
+    for (String key : new String[] {"r/b", "r/c", "r/a", "r0"}) {
+      terminal.output("put", key, "v");
+    }
+    assertThat(terminal.output("get r/ --prefix --keys-only")).isEqualTo("r/a\nr/b\nr/c\n");
+    assertThat(terminal.output("get r/a r/c --print-value-only")).isEqualTo("v\nv\n");
+    assertThat(terminal.output("get r/c --from-key --limit 2")).isEqualTo("r/c\nv\nr0\nv\n");
+    assertThat(terminal.output("get r/ --prefix --keys-only --sort-by=CREATE --order=descend"))
+        .isEqualTo("r/a\nr/c\nr/b\n");
+    assertThat(terminal.output("get r/ --prefix --count-only --consistency s")).isEqualTo("3\n");
+    assertThat(terminal.output("get --prefix --keys-only", "")).contains("r0\n");
+    assertThat(terminal.output("del r/ --prefix")).isEqualTo("3\n");
+    assertThat(terminal.output("get r/ --prefix")).isEmpty();
+  }
+
+  @Test
+  void aBinaryValueComesBackExactlyAndNeverReachesAScreen() {
+    byte[] value = {0x1b, '[', '2', 'J', 0, (byte) 0xff, '\n'};
+    terminal.input(value).output("put binary");
+    String escaped = "\"\\x1b[2J\\x00\\xff\\n\"\n";
+    assertThat(terminal.output("get binary")).isEqualTo("binary\n" + escaped);
+    assertThat(json("get binary").getString("value_base64")).isEqualTo("G1sySgD/Cg==");
+    terminal.output("get binary --raw");
+    assertThat(terminal.outBytes()).isEqualTo(value);
+    assertThat(terminal.interactive().output("get binary --raw")).isEqualTo(escaped);
+  }
+
+  @Test
+  void aKeyGetsANewLeaseOrAGivenOneOrKeepsItsOwn() {
+    String lease = json("put leased a --ttl 10m").getString("lease");
+    terminal.output("put leased b --ignore-lease");
+    terminal.output("put leased2 b --lease " + lease);
+    assertThat(json("get leased").getString("lease")).isEqualTo(lease);
+    assertThat(json("get leased2").getString("lease")).isEqualTo(lease);
+    try (MooringClient client = MooringClient.connect(endpoint)) {
+      assertThat(client.leases().renew(Long.parseUnsignedLong(lease, 16)).join().ttl())
+          .isEqualTo(Duration.ofMinutes(10));
+    }
+    assertThatThrownBy(() -> terminal.run("put leased c --lease 1"))
+        .hasMessageContaining("lease not found");
+  }
+
+  @Test
+  void aWatchPrintsOldAndNewChanges() {
+    long first = json("put w/a 1").getLong("revision");
+    Terminal watching = terminal();
+    CompletableFuture<Integer> watch =
+        CompletableFuture.supplyAsync(
+            () -> watching.run("watch w/ --prefix --max-events 3 --rev " + first),
+            task -> new Thread(task).start());
+    await().atMost(Duration.ofMinutes(1)).until(() -> watching.out().equals("PUT\nw/a\n1\n"));
+    terminal.input("\u001b".getBytes(UTF_8)).output("put w/a");
+    terminal.output("del w/a");
+    assertThat(watch).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(0);
+    assertThat(watching.out()).isEqualTo("PUT\nw/a\n1\nPUT\nw/a\n\"\\x1b\"\nDELETE\nw/a\n\n");
+    JsonObject delete = json("watch w/a --prev-kv --max-events 1 --rev " + (first + 2));
+    assertThat(delete.getString("type")).isEqualTo("DELETE");
+    assertThat(delete.getJsonObject("previous").getString("value")).isEqualTo("\u001b");
+
+    try (MooringClient client = MooringClient.connect(endpoint)) {
+      client.compact(first + 2).join();
+    }
+    assertThatThrownBy(() -> terminal.run("watch w/a --rev " + first))
+        .hasMessageContaining("compacted");
+  }
+
+  @Test
+  void statusShowsEachMemberAndEachEndpointThatDoesNotAnswer() {
+    assertThat(terminal.output("status").lines().skip(1))
+        .singleElement()
+        .asString()
+        .matches("default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB");
+    assertThat(json("status").getString("role")).isEqualTo("leader");
+    String dead = "127.0.0.1:" + Tools.freePort();
+    assertThat(terminal.run("status --endpoints " + dead + "," + endpoint)).isEqualTo(1);
+    assertThat(terminal.out()).contains("no answer");
+    assertThat(terminal.err()).contains(dead + ": connection refused");
+  }
+
+  @Test
+  void servicesListsWhatTheClientHasRegistered() {
+    assertThat(terminal.run("services cart")).isEqualTo(3);
+    try (MooringClient client = MooringClient.connect(endpoint)) {
+      client
+          .registry()
+          .register(ServiceInstance.builder("cart", "http://a:80").version("1\u001b").build())
+          .join();
+      client
+          .registry()
+          .register(
+              ServiceInstance.builder("pay", "http://b:80")
+                  .status(ServiceInstance.Status.STARTING)
+                  .zone("east")
+                  .build())
+          .join();
+      assertThat(terminal.output("services").replaceAll(" +", " ").lines())
+          .containsExactly(
+              "SERVICE ID STATUS ENDPOINTS VERSION ZONE WEIGHT",
+              "cart a:80 UP http://a:80 \"1\\x1b\" - 100",
+              "pay b:80 STARTING http://b:80 - east 100");
+      assertThat(json("services pay").getJsonObject("metadata").getString("zone"))
+          .isEqualTo("east");
+    }
+  }
+
+  @Test
+  void aClusterThatCannotBeReachedIsNamedAtOnce() {
+    String dead = "127.0.0.1:" + Tools.freePort();
+    for (String command : new String[] {"get a", "put a b", "del a", "watch a", "services"}) {
+      assertThatThrownBy(() -> terminal.run(command + " --endpoints " + dead))
+          .isInstanceOf(StartException.class)
+          .hasMessage("http://" + dead + ": connection refused");
+    }
+  }
+
+  @Test
+  void aWriteOfUnknownOutcomeHasItsOwnExitCodeAndIsNotRepeated() throws Exception {
+    AtomicInteger puts = new AtomicInteger();
+    try (WireFixture member =
+        new WireFixture(
+            (routes, loop) ->
+                routes.unary(
+                    "/etcdserverpb.KV/Put",
+                    PutRequest.parser(),
+                    (context, request) -> {
+                      puts.incrementAndGet();
+                      return Future.<ReplyBuffer>failedFuture(new EtcdException(EtcdError.TIMEOUT));
+                    }))) {
+      assertThat(terminal.run("put a b --endpoints 127.0.0.1:" + member.port())).isEqualTo(4);
+      assertThat(terminal.err()).contains("may or may not have been applied");
+      assertThat(puts).hasValue(1);
+    }
+  }
+}
