@@ -40,7 +40,7 @@ class LocalClusterIT {
    * Returns a port offset at which all ports are free. Parallel runs on one machine get different
    * offsets.
    */
-  private static int freeOffset() {
+  static int freeOffset() {
     int from = (int) (ProcessHandle.current().pid() % MAX_OFFSET);
     return IntStream.range(0, MAX_OFFSET)
         .map(i -> (from + i) % MAX_OFFSET)

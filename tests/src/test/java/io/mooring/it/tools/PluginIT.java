@@ -161,6 +161,29 @@ class PluginIT {
 
   @Test
   @Tag("long")
+  void theMembersOfALocalClusterFindIt() {
+    String directory = "--dir=" + temp.resolve("cluster");
+    String offset = "--port-offset=" + LocalClusterIT.freeOffset();
+    try {
+      assertThat(
+              run(
+                  0,
+                  "cluster",
+                  "start",
+                  directory,
+                  offset,
+                  "--nodes=1",
+                  "--storage-engine=acme",
+                  "--",
+                  "--engine-option=shelves=6"))
+          .containsPattern("acme .*leader");
+    } finally {
+      run(0, "cluster", "stop", directory);
+    }
+  }
+
+  @Test
+  @Tag("long")
   void theBenchmarkMeasuresIt() {
     Path page = temp.resolve("page.html");
     assertThat(run(1, "bench", "--engine-option=shelves=2")).contains("lmdb has only the options");
