@@ -93,6 +93,7 @@
     <!-- Publishing: jars of sources and Javadoc; the comparison with the released API. -->
     <source-plugin.version>3.3.1</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
+    <build-helper-plugin.version>3.6.1</build-helper-plugin.version>
     <japicmp.version>0.26.1</japicmp.version>
 
     <!-- True in the modules that only make or test the program. All others are in bom/pom.xml. -->
