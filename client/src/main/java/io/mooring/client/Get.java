@@ -11,10 +11,15 @@ public final class Get extends Op<GetResult> {
 
   /** What a result is sorted by. */
   public enum Sort {
+    /** By {@link KeyValue#key}. */
     KEY,
+    /** By {@link KeyValue#version}. */
     VERSION,
+    /** By {@link KeyValue#createRevision}. */
     CREATE_REVISION,
+    /** By {@link KeyValue#modRevision}. */
     MOD_REVISION,
+    /** By {@link KeyValue#value()}. */
     VALUE
   }
 

@@ -8,8 +8,11 @@ public final class Permission {
 
   /** The kind of access. */
   public enum Access {
+    /** Gets, comparisons and watches. */
     READ,
+    /** Puts and deletes. */
     WRITE,
+    /** Both. */
     READ_WRITE
   }
 

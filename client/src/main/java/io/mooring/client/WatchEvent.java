@@ -8,7 +8,9 @@ public final class WatchEvent {
 
   /** The kind of change. */
   public enum Type {
+    /** The key was written. */
     PUT,
+    /** The key was deleted, or its lease has ended. */
     DELETE
   }
 

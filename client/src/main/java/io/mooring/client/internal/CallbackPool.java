@@ -113,21 +113,23 @@ final class CallbackPool implements Executor {
   }
 
   private void supervise() {
-    lock.lock();
-    try {
-      while (awaitBacklog()) {
-        long addedBefore = added;
-        tick++;
-        lock.unlock();
-        LockSupport.parkNanos(TICK_NS);
-        lock.lock();
+    long addedBefore = 0;
+    while (true) {
+      lock.lock();
+      try {
         if (taken < addedBefore) {
           addWorkers();
         }
+        if (!awaitBacklog()) {
+          supervised = false;
+          return;
+        }
+        addedBefore = added;
+        tick++;
+      } finally {
+        lock.unlock();
       }
-      supervised = false;
-    } finally {
-      lock.unlock();
+      LockSupport.parkNanos(TICK_NS);
     }
   }
 
@@ -150,6 +152,7 @@ final class CallbackPool implements Executor {
     }
   }
 
+  @SuppressWarnings("WaitNotInLoop") // the callers loop
   private static long await(Condition condition, long timeoutNs) {
     try {
       return condition.awaitNanos(timeoutNs);

@@ -9,7 +9,9 @@ import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +34,8 @@ public final class LeaseKeeper {
 
   final Transport transport;
   private final Set<KeptLease> kept = new HashSet<>();
-  private final Set<CompletableFuture<?>> revoking = new HashSet<>();
+  private final Set<CompletableFuture<?>> revoking =
+      Collections.newSetFromMap(new IdentityHashMap<>());
   private @Nullable CompletableFuture<KeptLease> shared;
 
   public LeaseKeeper(Transport transport) {
@@ -87,6 +90,7 @@ public final class LeaseKeeper {
     return onLoop(() -> revokeNow(id));
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // the set goes by identity
   CompletableFuture<Void> revokeNow(long id) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
     CompletableFuture<Void> revoked =

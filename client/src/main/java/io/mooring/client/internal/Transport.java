@@ -82,7 +82,10 @@ public final class Transport {
         settings.vertx == null
             ? () -> {}
             : VertxInternals.beforeClose(
-                loop.vertx, done -> close().whenComplete((nothing, never) -> done.succeed()));
+                loop.vertx,
+                done -> {
+                  var unused = close().thenRun(done::succeed);
+                });
   }
 
   private static List<Endpoint> endpoints(Settings settings) {

@@ -27,9 +27,12 @@ import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
 import io.mooring.client.internal.Internals;
 import io.mooring.it.client.Clients.Recorder;
+import io.mooring.testing.TestNode;
+import io.mooring.testing.Tools;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringExtension;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +42,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -194,6 +198,41 @@ class ClientFailoverIT {
       assertThat(listing.await(6).subList(3, 6)).containsExactly("/p/b=3", "/p/d=1", "-/p/c");
       assertThat(listing.updates).hasSize(2).allMatch(WatchUpdate::isListing);
       until(() -> cache.snapshot().equals(Map.of("/p/a", "1", "/p/b", "3", "/p/d", "1")));
+    }
+  }
+
+  @Test
+  @SuppressWarnings("try") // a member is only kept open
+  void aWatchNoticesAStoreThatHasGoneBack(@TempDir Path directory) {
+    String url = "http://127.0.0.1:" + Tools.freePort();
+    String listen = "--listen-client-urls=" + url;
+    Recorder plain = new Recorder();
+    try (MooringClient client =
+        MooringClient.builder().endpoints(url).timeout(Clients.LIMIT).build()) {
+      PrefixCache<String> cache = client.cache("/r/", Codec.STRING);
+      try (TestNode unused = TestNode.start(directory.resolve("old"), "memory", listen)) {
+        await(client.watch(Watch.prefix("/r/"), plain).ready());
+        await(client.put("/r/a", "1"));
+        plain.await(1);
+        until(() -> cache.get("/r/a").isPresent());
+      }
+      try (TestNode unused = TestNode.start(directory.resolve("new"), "memory", listen)) {
+        assertThat(fails(Reason.COMPACTED, plain.end)).hasMessageContaining("another history");
+        until(() -> cache.snapshot().isEmpty());
+      }
+    }
+  }
+
+  @Test
+  void aSessionThatNobodyWaitsForIsClosed() {
+    ClusterMember only = cluster.followers().get(0);
+    try (MooringClient client = Clients.builder(only).discoverMembers(false).build()) {
+      only.pause();
+      client.openSession(Duration.ofMinutes(10)).cancel(false);
+      only.resume();
+
+      until(() -> Internals.transport(client).stats.calls.sum() >= 2); // the grant and the revoke
+      assertThat(await(client.leases().list())).isEmpty();
     }
   }
 
