@@ -77,6 +77,11 @@ final class SourceRules {
               "\\b(maxMemory|availableProcessors)\\(",
               "Resources: a member inside another program has only a share",
               "/base/Resources\\.java$|" + NOT_NODE),
+          // ClassRules has the same for the modules on its class path. Vert.x's maps demand it.
+          Ban.of(
+              "\\bObjectInputStream\\b",
+              "a format that cannot run code (X18)",
+              "^client/vertx/.*/internal/Serializer\\.java$|/src/test/"),
           Ban.of("printStackTrace\\(", "the log", "^testkit/.*/LogCapture\\.java$"),
           Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", "^client/vertx/"),
           Ban.of(

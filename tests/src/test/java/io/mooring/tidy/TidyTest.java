@@ -132,6 +132,7 @@ class TidyTest {
     assertFault(name, "class X { long n = runtime.max" + "Memory(); }", "Resources");
     assertFault(name, "import io.vertx.core.net.impl.ConnectionBase;", "net.vertx");
     assertFault(name, "class X { Object o = pipeline.get(\"handler\"); }", "net.vertx");
+    assertFault(name, "import java.io.ObjectInputStream;", "X18");
     assertFault(name, "// TO" + "DO later\nclass X {}", "issue number");
     assertFault(name, "class X {}" + " ".repeat(100), "over 100 columns");
   }
