@@ -16,12 +16,15 @@ final class ImportRules {
   /**
    * One layer in each line, from the top down. A package may use those of the lines below it, and
    * no other: none from its own line either. Names are relative to {@code io.mooring}, which is
-   * {@code .} itself; {@code a..} is a package with its subpackages, which may use each other.
+   * {@code .} itself; {@code a..} is a package with its subpackages, which may use each other. That
+   * is for the libraries of the client, whose internal packages throw their public exceptions.
    */
   static final String LAYERS =
       """
       # what programs and their tests add to the client
-      testkit..   client.vertx..   client.grpc..   client.spring..
+      testkit   client.vertx..   client.grpc..   client.spring..
+      testkit.internal   testkit.internal.server
+      testkit.internal.bridge
 
       # the program
       server
@@ -68,7 +71,11 @@ final class ImportRules {
       base
 
       # what knows nothing of a member
-      client..   bench..   check   storage.lmdb   storage.memory   storage.rocksdb
+      bench   bench.engine
+      bench.load   bench.report
+      bench.target
+      bench.client
+      client..   check   storage.lmdb   storage.memory   storage.rocksdb
       api.storage.ordered
       api.storage.heap   api.storage.transfer   api.storage.tree
       api.storage   api.error
