@@ -32,6 +32,11 @@
           <groupId>com.google.protobuf</groupId>
           <artifactId>protobuf-java-util</artifactId>
         </exclusion>
+        <exclusion>
+          <!-- Inherited from the library's parent pom; none of its classes uses it. -->
+          <groupId>com.google.guava</groupId>
+          <artifactId>guava</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
