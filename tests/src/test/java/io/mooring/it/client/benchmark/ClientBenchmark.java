@@ -115,7 +115,8 @@ public final class ClientBenchmark {
       client.ask("latency " + 2 * SECONDS);
       double[] result = client.ask("latency " + 2 * SECONDS);
       System.out.printf(
-          "from a registration to another client's new list: p50 %.1f ms, p99 %.1f ms (%,.0f times)%n",
+          "from a registration to another client's new list:"
+              + " p50 %.1f ms, p99 %.1f ms (%,.0f times)%n",
           result[0], result[1], result[2]);
     }
   }
@@ -124,7 +125,8 @@ public final class ClientBenchmark {
     try (Child client = new Child("-Xmx64m", "mooring", url)) {
       double[] result = client.ask("scale 10000");
       System.out.printf(
-          "10,000 registrations and 10,000 discoveries with -Xmx64m: %.1f MB live, made in %.1f s%n",
+          "10,000 registrations and 10,000 discoveries with -Xmx64m:"
+              + " %.1f MB live, made in %.1f s%n",
           result[0], result[1]);
       server.kill9();
       client.ask("idle " + SECONDS);
