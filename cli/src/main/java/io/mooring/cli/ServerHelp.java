@@ -68,7 +68,7 @@ final class ServerHelp {
   /** Appends words; a line that would be too long continues in the help column. */
   private static void append(StringBuilder out, String words, int lineStart) {
     int begin = lineStart;
-    for (String word : words.split(" ")) {
+    for (String word : words.split(" ", -1)) {
       begin = Math.max(begin, out.lastIndexOf("\n") + 1);
       if (out.length() - begin + word.length() + 1 > WIDTH) {
         out.append('\n').append(" ".repeat(HELP_COLUMN - 1));

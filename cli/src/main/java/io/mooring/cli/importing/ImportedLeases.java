@@ -166,7 +166,7 @@ final class ImportedLeases {
   void match() {
     Set<Long> wanted = ids(source);
     wanted.forEach(this::need);
-    for (long id : renewAtNs.keySet()) {
+    for (long id : List.copyOf(renewAtNs.keySet())) {
       // The deletes of its keys may still have to arrive.
       if (!wanted.contains(id) && timeToLive(target, id, true).getKeysCount() == 0) {
         renewAtNs.remove(id);

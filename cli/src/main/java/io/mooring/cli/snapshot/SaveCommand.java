@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 final class SaveCommand implements Command {
 
   /** How long the member may pause once it has begun to send. Until then it must only respond. */
-  private static final Duration SILENCE = Duration.ofSeconds(120);
+  private static final Duration SILENCE = Duration.ofMinutes(2);
 
   @Parameters(paramLabel = "FILE", description = "gets this name when it is complete")
   private Path file = Path.of("");

@@ -42,7 +42,6 @@ public final class RegistryDiscovery {
   private static final long MAX_PAUSE_MS = 30_000;
 
   private final NodeConfig config;
-  private final Registry registry;
   private final RemoteCluster connection;
   private final BooleanSupplier aborted;
   private final String prefix;
@@ -52,7 +51,6 @@ public final class RegistryDiscovery {
       NodeConfig config, Registry registry, RemoteCluster connection, BooleanSupplier aborted) {
     this.config = config;
     this.aborted = aborted;
-    this.registry = registry;
     this.connection = connection;
     this.prefix = ROOT + registry.token() + "/";
     long id = MemberIds.member(PeerUrls.texts(config.urls().advertisePeer()), registry.token());

@@ -36,7 +36,13 @@ public final class Simulation {
   public Simulation(PrintStream out, long lengthSeconds, @Nullable String engine) {
     this.out = out;
     this.lengthSeconds = lengthSeconds;
-    this.engine = engine == null ? null : EngineKind.values()[engines().indexOf(engine)];
+    this.engine =
+        engine == null
+            ? null
+            : Stream.of(EngineKind.values())
+                .filter(kind -> kind.label().equals(engine))
+                .findFirst()
+                .orElseThrow();
   }
 
   /** Returns the names of the storage engines that can be simulated. */
