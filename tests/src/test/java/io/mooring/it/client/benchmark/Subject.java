@@ -16,6 +16,7 @@ import io.mooring.client.ServiceInstance;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -60,7 +61,7 @@ public final class Subject {
   }
 
   private static void serve(String name, String url) throws Exception {
-    MooringClient client = name.equals("mooring") ? MooringClient.connect(url) : null;
+    MooringClient client = name.equals("mooring") ? connect(url) : null;
     Calls calls = client != null ? mooring(client) : jetcd(url);
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
@@ -78,6 +79,11 @@ public final class Subject {
       System.out.println(
           ANSWER + numbers.mapToObj(number -> " " + number).collect(Collectors.joining()));
     }
+  }
+
+  /** A cold JVM on a busy machine can need longer than the default for its first call. */
+  private static MooringClient connect(String url) {
+    return MooringClient.builder().endpoints(url).timeout(Duration.ofMinutes(1)).build();
   }
 
   private static Calls mooring(MooringClient client) {
@@ -152,7 +158,7 @@ public final class Subject {
       throws InterruptedException {
     BlockingQueue<Long> arrivalsNs = new LinkedBlockingQueue<>();
     List<Double> millis = new ArrayList<>();
-    try (MooringClient consumer = MooringClient.connect(url);
+    try (MooringClient consumer = connect(url);
         Discovery discovery =
             consumer.registry().discover("pay", list -> arrivalsNs.add(System.nanoTime()))) {
       discovery.ready().join();
