@@ -93,6 +93,7 @@ class BuilderIT {
         MooringCluster.builder().mutualTls().user("app", "secret", "/app/").start()) {
       app = cluster.certificates("app");
       try (Jetcd client = new Jetcd(secure(cluster, app))) {
+        connect(client);
         client.put("/app/key", "1");
         assertThatThrownBy(() -> client.get("/other")).hasMessageContaining("permission denied");
       }
@@ -147,6 +148,7 @@ class BuilderIT {
       assertThat(children).hasSize(1);
       ClusterMember first = cluster.member(0);
       try (Jetcd client = new Jetcd(secure(cluster, cluster.certificates("two words")))) {
+        connect(client);
         client.putLeased("key", Duration.ofMinutes(1));
         cluster.partition(cluster.member(2));
         cluster.advance(Duration.ofMinutes(2));
@@ -176,6 +178,11 @@ class BuilderIT {
             tls ->
                 tls.trustManager(files.caFile().toFile())
                     .keyManager(files.certificateFile().toFile(), files.keyFile().toFile()));
+  }
+
+  /** On a loaded machine the first handshake of a JVM can outlast the client's 10 s. */
+  private static void connect(Jetcd client) {
+    Jetcd.await().ignoreExceptions().until(() -> client.get("/app/absent") == null);
   }
 
   private static void assertRefused(MooringCluster.Builder builder, String reason) {
