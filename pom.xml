@@ -99,6 +99,7 @@
     <!-- True in the modules that only make or test the program. All others are in bom/pom.xml. -->
     <unpublished>false</unpublished>
     <maven.deploy.skip>${unpublished}</maven.deploy.skip>
+    <japicmp.skip>${unpublished}</japicmp.skip>
 
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
     <!-- Tests wait more than they compute, and none lives long enough for the optimizing compiler. -->
@@ -629,7 +630,7 @@
             <artifactId>japicmp-maven-plugin</artifactId>
             <version>${japicmp.version}</version>
             <configuration>
-              <skip>${unpublished}</skip>
+              <skip>${japicmp.skip}</skip>
               <oldVersion>
                 <file>
                   <path>${releases}/api/${project.artifactId}.jar</path>

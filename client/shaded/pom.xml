@@ -15,6 +15,11 @@
   <name>Mooring client, relocated</name>
   <description>The Java client with private copies of Vert.x, Netty, protobuf and Jackson</description>
 
+  <properties>
+    <!-- The client's own comparison covers these classes, and has its optional libraries. -->
+    <japicmp.skip>true</japicmp.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <!-- Inside the jar. Optional, so that neither it nor its libraries reach an application. -->

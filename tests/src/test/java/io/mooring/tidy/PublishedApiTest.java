@@ -24,7 +24,7 @@ class PublishedApiTest {
   private static final List<String> MODULES = all("<module>(.*)<", ROOT_POM);
 
   @Test
-  void theBomHasExactlyThePublishedModules() {
+  void theBomHasEveryPublishedModule() {
     List<String> published =
         MODULES.stream()
             .filter(module -> !module.equals("bom"))
