@@ -33,6 +33,7 @@
     <module>cli</module>
     <module>testkit</module>
     <module>client/shaded</module>
+    <module>client/vertx</module>
     <module>tests</module>
   </modules>
 

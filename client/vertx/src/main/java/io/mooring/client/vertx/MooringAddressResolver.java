@@ -1,0 +1,195 @@
+package io.mooring.client.vertx;
+
+import io.mooring.client.Discovery;
+import io.mooring.client.Registry;
+import io.mooring.client.ServiceInstance;
+import io.mooring.client.vertx.internal.Futures;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxException;
+import io.vertx.core.net.Address;
+import io.vertx.core.net.AddressResolver;
+import io.vertx.core.net.SocketAddress;
+import io.vertx.core.net.endpoint.LoadBalancer;
+import io.vertx.core.net.endpoint.ServerEndpoint;
+import io.vertx.core.spi.endpoint.EndpointBuilder;
+import io.vertx.core.spi.endpoint.EndpointResolver;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves a {@link MooringAddress} for Vert.x's HTTP and gRPC clients.
+ *
+ * <pre>{@code
+ * HttpClient http = vertx.httpClientBuilder()
+ *     .withAddressResolver(MooringAddressResolver.create(mooring.registry()))
+ *     .build();
+ * http.request(new RequestOptions().setServer(MooringAddress.of("pay")).setURI("/"));
+ * }</pre>
+ *
+ * <p>The first request for a service starts a watch, and fails if Mooring has not answered in the
+ * client's timeout. Later requests use the list that the watch keeps, also while Mooring is away.
+ * Watches last until the Mooring client is closed. Thread-safe: share one resolver between all
+ * clients, which then share its watches.
+ */
+public final class MooringAddressResolver implements AddressResolver<MooringAddress> {
+  private final Registry registry;
+  private final ConcurrentMap<String, Discovery> discoveries = new ConcurrentHashMap<>();
+
+  private MooringAddressResolver(Registry registry) {
+    this.registry = Objects.requireNonNull(registry, "registry");
+  }
+
+  /** A resolver over the services in {@code registry}. */
+  public static MooringAddressResolver create(Registry registry) {
+    return new MooringAddressResolver(registry);
+  }
+
+  /**
+   * A load balancer that picks an instance at random, in proportion to its weight. Vert.x's own
+   * load balancers ignore weights. Servers that do not come from Mooring count as weight 1.
+   */
+  public static LoadBalancer weighted() {
+    return servers -> {
+      long[] sums = servers.stream().mapToLong(MooringAddressResolver::weightOf).toArray();
+      Arrays.parallelPrefix(sums, Long::sum);
+      return () -> {
+        if (sums.length == 0) {
+          return -1;
+        }
+        long point = ThreadLocalRandom.current().nextLong(sums[sums.length - 1]) + 1;
+        int found = Arrays.binarySearch(sums, point);
+        return found >= 0 ? found : -found - 1;
+      };
+    };
+  }
+
+  private static long weightOf(ServerEndpoint endpoint) {
+    return endpoint.unwrap() instanceof Server server ? server.weight() : 1;
+  }
+
+  /** Called by Vert.x, once for each client. */
+  @Override
+  public EndpointResolver<MooringAddress, ?, ?, ?> endpointResolver(Vertx vertx) {
+    return new Resolver<>(vertx);
+  }
+
+  /**
+   * Known instances stay, in case Mooring is away when the next request comes. Names without
+   * instances go, so that they cannot pile up.
+   */
+  private void forgetIfEmpty(String service, Discovery discovery) {
+    if (discovery.instances().isEmpty() && discoveries.remove(service, discovery)) {
+      discovery.close();
+    }
+  }
+
+  private record Server(SocketAddress address, int weight) {}
+
+  /** {@code E} is Vert.x's own type for a list of servers with the state of their balancer. */
+  private final class Resolver<E>
+      implements EndpointResolver<MooringAddress, Server, Service<E>, E> {
+    private final Vertx vertx;
+
+    Resolver(Vertx vertx) {
+      this.vertx = vertx;
+    }
+
+    @Override
+    public @Nullable MooringAddress tryCast(Address address) {
+      return address instanceof MooringAddress ours ? ours : null;
+    }
+
+    @Override
+    public SocketAddress addressOf(Server server) {
+      return server.address();
+    }
+
+    @Override
+    public Future<Service<E>> resolve(MooringAddress address, EndpointBuilder<E, Server> builder) {
+      Discovery discovery;
+      try {
+        discovery = discoveries.computeIfAbsent(address.service(), registry::discover);
+      } catch (RuntimeException e) {
+        return Future.failedFuture(e);
+      }
+      return Future.fromCompletionStage(discovery.ready(), vertx.getOrCreateContext())
+          .map(first -> new Service<>(address, discovery, builder))
+          .recover(
+              failure -> {
+                forgetIfEmpty(address.service(), discovery);
+                Throwable cause = Futures.cause(failure);
+                return Future.failedFuture(
+                    new VertxException(
+                        "cannot resolve " + address + ": " + cause.getMessage(), cause));
+              });
+    }
+
+    @Override
+    public E endpoint(Service<E> service) {
+      return service.servers();
+    }
+
+    @Override
+    public boolean isValid(Service<E> service) {
+      return service.discovery.equals(discoveries.get(service.address.service()));
+    }
+
+    @Override
+    public void dispose(Service<E> service) {
+      forgetIfEmpty(service.address.service(), service.discovery);
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  /** One client's view of a service, rebuilt when a request finds that the list has changed. */
+  private static final class Service<E> {
+    private record Snapshot<E>(List<ServiceInstance> instances, E servers) {}
+
+    private final MooringAddress address;
+    private final Discovery discovery;
+    private final EndpointBuilder<E, Server> empty;
+    private volatile Snapshot<E> snapshot;
+
+    Service(MooringAddress address, Discovery discovery, EndpointBuilder<E, Server> empty) {
+      this.address = address;
+      this.discovery = discovery;
+      this.empty = empty;
+      snapshot = new Snapshot<>(List.of(), empty.build());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Each change is a new list.
+    E servers() {
+      Snapshot<E> last = snapshot;
+      List<ServiceInstance> instances = discovery.instances();
+      if (instances == last.instances()) {
+        return last.servers();
+      }
+      EndpointBuilder<E, Server> builder = empty;
+      for (ServiceInstance instance : instances) {
+        URI url = address.endpointOf(instance).orElse(null);
+        if (url != null) {
+          // With the id as its key, consistent hashing agrees between processes.
+          builder = builder.addServer(new Server(socket(url), instance.weight()), instance.id());
+        }
+      }
+      E servers = builder.build();
+      snapshot = new Snapshot<>(instances, servers);
+      return servers;
+    }
+
+    private static SocketAddress socket(URI url) {
+      String host = url.getHost();
+      return SocketAddress.inetSocketAddress(
+          url.getPort(), host.startsWith("[") ? host.substring(1, host.length() - 1) : host);
+    }
+  }
+}

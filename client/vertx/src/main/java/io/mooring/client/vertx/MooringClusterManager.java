@@ -1,0 +1,351 @@
+package io.mooring.client.vertx;
+
+import io.mooring.client.Bytes;
+import io.mooring.client.MooringClient;
+import io.mooring.client.vertx.internal.AsyncSharedMap;
+import io.mooring.client.vertx.internal.ClusterView;
+import io.mooring.client.vertx.internal.ExpiryLeases;
+import io.mooring.client.vertx.internal.Futures;
+import io.mooring.client.vertx.internal.Keys;
+import io.mooring.client.vertx.internal.Loop;
+import io.mooring.client.vertx.internal.Membership;
+import io.mooring.client.vertx.internal.Presence;
+import io.mooring.client.vertx.internal.Serializer;
+import io.mooring.client.vertx.internal.SharedCounter;
+import io.mooring.client.vertx.internal.SharedLocks;
+import io.mooring.client.vertx.internal.SharedMap;
+import io.mooring.client.vertx.internal.SyncSharedMap;
+import io.mooring.client.vertx.internal.Updater;
+import io.vertx.core.Completable;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.shareddata.AsyncMap;
+import io.vertx.core.shareddata.Counter;
+import io.vertx.core.shareddata.Lock;
+import io.vertx.core.spi.cluster.ClusterManager;
+import io.vertx.core.spi.cluster.NodeInfo;
+import io.vertx.core.spi.cluster.NodeListener;
+import io.vertx.core.spi.cluster.RegistrationInfo;
+import io.vertx.core.spi.cluster.RegistrationListener;
+import java.io.ObjectInputFilter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a Vert.x cluster on Mooring: its event bus, high availability, maps, counters and locks.
+ *
+ * <pre>{@code
+ * Vertx.builder().withClusterManager(MooringClusterManager.create(mooring)).buildClustered();
+ * }</pre>
+ *
+ * <p>A manager is one node, for one life of one Vert.x instance. The node holds a session: when it
+ * dies, the others see it leave after the {@linkplain Builder#nodeTtl TTL}. A node that was cut off
+ * for longer has lost its locks, and joins again by itself, with its consumers.
+ *
+ * <p>The methods of {@link ClusterManager} are for Vert.x to call. They are thread-safe, and
+ * failures of the store reach their promises as a {@link io.mooring.client.MooringException}.
+ */
+public final class MooringClusterManager implements ClusterManager {
+  /** What exists from {@link #init(Vertx)} on. */
+  private record Node(
+      Vertx vertx,
+      MooringClient client,
+      Presence presence,
+      ClusterView view,
+      Updater updater,
+      ExpiryLeases leases,
+      SharedLocks locks) {}
+
+  private final Supplier<MooringClient> clients;
+  private final boolean ownsClient;
+  private final Keys keys;
+  private final Duration nodeTtl;
+  private final @Nullable ObjectInputFilter serialFilter;
+  private final String nodeId = UUID.randomUUID().toString();
+  private final Loop loop = new Loop("mooring-vertx-cluster");
+  private final Membership membership = new Membership();
+
+  private volatile RegistrationListener registrationListener = new RegistrationListener() {};
+  private volatile @Nullable Node node;
+  private volatile @Nullable NodeInfo nodeInfo;
+  private volatile boolean joined;
+
+  private MooringClusterManager(
+      Builder builder, Supplier<MooringClient> clients, boolean ownsClient) {
+    this.clients = clients;
+    this.ownsClient = ownsClient;
+    keys = new Keys(builder.prefix);
+    nodeTtl = builder.nodeTtl;
+    serialFilter = builder.serialFilter;
+  }
+
+  /** Returns a manager with default settings, as {@link Builder#build} does. */
+  public static MooringClusterManager create(MooringClient client) {
+    return builder().build(client);
+  }
+
+  /** Returns a builder, for another prefix, TTL or filter. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  @Override
+  public synchronized void init(Vertx vertx) {
+    if (node != null) {
+      throw new IllegalStateException("a cluster manager serves one Vert.x instance: make another");
+    }
+    MooringClient client = clients.get();
+    Presence presence = new Presence(client, nodeTtl, loop);
+    node =
+        new Node(
+            vertx,
+            client,
+            presence,
+            new ClusterView(client, keys, loop, membership, registrationListener, presence),
+            new Updater(client, loop),
+            new ExpiryLeases(client),
+            new SharedLocks(client, keys));
+  }
+
+  @Override
+  public void join(Completable<Void> promise) {
+    // Starts a thread of Vert.x. Ours are daemons, so the JVM would exit if main returns meanwhile.
+    node().vertx().runOnContext(nothing -> {});
+    Completable<Void> outcome =
+        (nothing, failure) -> {
+          if (failure != null) {
+            leave((left, never) -> promise.fail(failure));
+            return;
+          }
+          membership.afterEvents(
+              () -> {
+                joined = true;
+                loop.execute(promise::succeed);
+              });
+        };
+    onLoop(
+        () -> node().view().start(),
+        (nothing, failure) -> {
+          if (failure == null) {
+            store(keys.node(nodeId), Bytes.EMPTY, outcome);
+          } else {
+            outcome.fail(failure);
+          }
+        });
+  }
+
+  @Override
+  public void leave(Completable<Void> promise) {
+    joined = false;
+    membership.listener(null);
+    onLoop(
+        () -> {
+          node().view().close();
+          CompletableFuture<Void> left = node().presence().close();
+          return ownsClient ? left.thenCompose(nothing -> node().client().closeAsync()) : left;
+        },
+        promise);
+  }
+
+  @Override
+  public boolean isActive() {
+    return joined && !node().view().isClosed();
+  }
+
+  @Override
+  public String getNodeId() {
+    return nodeId;
+  }
+
+  @Override
+  public List<String> getNodes() {
+    return membership.nodes();
+  }
+
+  @Override
+  public void nodeListener(NodeListener listener) {
+    membership.listener(listener);
+  }
+
+  @Override
+  public void setNodeInfo(NodeInfo info, Completable<Void> promise) {
+    nodeInfo = info;
+    Buffer encoded = Buffer.buffer();
+    info.writeToBuffer(encoded);
+    store(keys.node(nodeId), Bytes.of(encoded.getBytes()), promise);
+  }
+
+  @Override
+  public @Nullable NodeInfo getNodeInfo() {
+    return nodeInfo;
+  }
+
+  @Override
+  public void getNodeInfo(String id, Completable<NodeInfo> promise) {
+    onLoop(() -> node().view().nodeInfo(id), promise);
+  }
+
+  @Override
+  public void registrationListener(RegistrationListener listener) {
+    registrationListener = listener;
+  }
+
+  @Override
+  public void addRegistration(String address, RegistrationInfo info, Completable<Void> promise) {
+    setRegistration(address, info, true, promise);
+  }
+
+  @Override
+  public void removeRegistration(String address, RegistrationInfo info, Completable<Void> promise) {
+    setRegistration(address, info, false, promise);
+  }
+
+  @Override
+  public void getRegistrations(String address, Completable<List<RegistrationInfo>> promise) {
+    loop.execute(() -> node().view().lookUp(address, promise));
+  }
+
+  @Override
+  public <K, V> void getAsyncMap(String name, Completable<AsyncMap<K, V>> promise) {
+    promise.succeed(new AsyncSharedMap<>(node().vertx(), map(keys.map(name))));
+  }
+
+  @Override
+  public <K, V> Map<K, V> getSyncMap(String name) {
+    return new SyncSharedMap<>(map(keys.syncMap(name)), membership);
+  }
+
+  @Override
+  public void getCounter(String name, Completable<Counter> promise) {
+    promise.succeed(new SharedCounter(node().vertx(), node().updater(), keys.counter(name)));
+  }
+
+  @Override
+  public void getLockWithTimeout(String name, long timeoutMs, Completable<Lock> promise) {
+    onLoop(
+        () ->
+            node()
+                .presence()
+                .session()
+                .thenCompose(open -> node().locks().acquire(open, name, timeoutMs)),
+        promise);
+  }
+
+  private void setRegistration(
+      String address, RegistrationInfo info, boolean present, Completable<Void> promise) {
+    if (info.localOnly()) {
+      loop.execute(
+          () -> {
+            node().view().setLocal(address, info, present);
+            promise.succeed();
+          });
+    } else {
+      store(keys.consumer(address, info), present ? Bytes.EMPTY : null, promise);
+    }
+  }
+
+  /** Completes when this node's own view shows the change, so that its next message obeys it. */
+  private void store(String key, @Nullable Bytes value, Completable<Void> promise) {
+    Completable<Long> stored =
+        (revision, failure) -> {
+          if (failure == null) {
+            node().view().at(revision, promise::succeed);
+          } else {
+            promise.fail(failure);
+          }
+        };
+    loop.execute(() -> node().presence().set(key, value, stored));
+  }
+
+  private <T> void onLoop(Supplier<CompletableFuture<T>> task, Completable<T> promise) {
+    Futures.relay(
+        CompletableFuture.completedFuture(task).thenComposeAsync(Supplier::get, loop),
+        loop,
+        promise);
+  }
+
+  private <K, V> SharedMap<K, V> map(String prefix) {
+    ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    Node known = node();
+    return new SharedMap<>(
+        known.client(),
+        known.updater(),
+        known.leases(),
+        new Serializer(loader, serialFilter),
+        prefix);
+  }
+
+  private Node node() {
+    return Objects.requireNonNull(node, "the cluster manager belongs to no Vert.x instance");
+  }
+
+  /**
+   * The settings of managers. Not thread-safe. Its methods throw {@link IllegalArgumentException}
+   * for a value that they cannot use.
+   */
+  public static final class Builder {
+    private String prefix = "/vertx/";
+    private Duration nodeTtl = Duration.ofSeconds(15);
+    private @Nullable ObjectInputFilter serialFilter;
+
+    private Builder() {}
+
+    /**
+     * Sets where the cluster keeps its keys. Nodes with the same prefix form a cluster. The default
+     * is {@code /vertx/}.
+     *
+     * @param prefix ends with {@code /}
+     */
+    public Builder prefix(String prefix) {
+      if (!prefix.endsWith("/")) {
+        throw new IllegalArgumentException("the prefix must end with '/': \"" + prefix + "\"");
+      }
+      this.prefix = prefix;
+      return this;
+    }
+
+    /**
+     * Sets how long after its last sign of life a node leaves the cluster. The default is 15 s.
+     *
+     * @param ttl positive; rounded up to whole seconds, and to the shortest lease of the server
+     */
+    public Builder nodeTtl(Duration ttl) {
+      if (ttl.isNegative() || ttl.isZero()) {
+        throw new IllegalArgumentException("the TTL of a node must be positive: " + ttl);
+      }
+      nodeTtl = ttl;
+      return this;
+    }
+
+    /**
+     * Allows further classes in maps, such as {@code createFilter("com.example.**")}. What the
+     * filter leaves undecided is allowed only if it is in {@code java.lang}, {@code java.math},
+     * {@code java.time} or {@code java.util}. The JVM's own filter applies too. Classes that
+     * implement {@code ClusterSerializable} need no permission.
+     */
+    public Builder serialFilter(ObjectInputFilter filter) {
+      serialFilter = Objects.requireNonNull(filter, "filter");
+      return this;
+    }
+
+    /**
+     * Returns a new manager. Several may share a client. Close the client after Vert.x: the manager
+     * does not.
+     */
+    public MooringClusterManager build(MooringClient client) {
+      Objects.requireNonNull(client, "client");
+      return new MooringClusterManager(this, () -> client, false);
+    }
+
+    /** Returns a manager that connects only if Vert.x uses it, and closes its client. */
+    MooringClusterManager buildFor(String endpoints) {
+      return new MooringClusterManager(this, () -> MooringClient.connect(endpoints), true);
+    }
+  }
+}

@@ -1,0 +1,253 @@
+package io.mooring.client.vertx.internal;
+
+import static io.mooring.client.vertx.internal.Loop.LOG;
+
+import io.mooring.client.Get;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException;
+import io.mooring.client.Watch;
+import io.mooring.client.WatchEvent;
+import io.mooring.client.WatchListener;
+import io.mooring.client.WatchUpdate;
+import io.mooring.client.Watcher;
+import io.vertx.core.Completable;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.spi.cluster.NodeInfo;
+import io.vertx.core.spi.cluster.RegistrationInfo;
+import io.vertx.core.spi.cluster.RegistrationListener;
+import io.vertx.core.spi.cluster.RegistrationUpdateEvent;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes and consumers of the cluster, as one watch has reported them. Vert.x gets all its lists
+ * of consumers from here, so they never go back in time. Belongs to the loop.
+ */
+public final class ClusterView {
+  /** How long an answer waits for a watch that lags. */
+  private static final Duration CATCH_UP = Duration.ofSeconds(10);
+
+  /** How long the first message to an address waits for Mooring, before the view alone decides. */
+  private static final Duration LOOKUP = Duration.ofSeconds(2);
+
+  private final MooringClient client;
+  private final Keys keys;
+  private final Loop loop;
+  private final Membership membership;
+  private final RegistrationListener listener;
+  private final Presence presence;
+
+  private final Map<String, KeyValue> nodes = new HashMap<>();
+  private final Map<String, Set<RegistrationInfo>> consumers = new HashMap<>();
+
+  /** The number of unanswered lookups of each address. */
+  private final Map<String, Integer> lookups = new HashMap<>();
+
+  private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
+  private @Nullable Watcher watcher;
+  private long revision;
+  private volatile boolean closed;
+
+  public ClusterView(
+      MooringClient client,
+      Keys keys,
+      Loop loop,
+      Membership membership,
+      RegistrationListener listener,
+      Presence presence) {
+    this.client = client;
+    this.keys = keys;
+    this.loop = loop;
+    this.membership = membership;
+    this.listener = listener;
+    this.presence = presence;
+  }
+
+  /** Starts the watch; the future completes when the view holds the first listing. */
+  public CompletableFuture<Void> start() {
+    watcher =
+        client.watch(
+            Watch.prefix(keys.live()).withListing(),
+            new WatchListener() {
+              @Override
+              public void onUpdate(WatchUpdate update) {
+                // Waiting leaves a backlog with the client, which bounds it.
+                CompletableFuture.runAsync(() -> apply(update), loop).join();
+              }
+
+              @Override
+              public void onError(MooringException error) {
+                LOG.log(Level.ERROR, "this node cannot follow the cluster, and leaves it", error);
+                loop.execute(
+                    () -> {
+                      close();
+                      var unused = presence.close();
+                    });
+              }
+            });
+    return watcher.ready();
+  }
+
+  public void close() {
+    closed = true;
+    if (watcher != null) {
+      watcher.close();
+    }
+    release(Long.MAX_VALUE);
+  }
+
+  /** Safe for any thread. */
+  public boolean isClosed() {
+    return closed;
+  }
+
+  /** Runs a task when the view has reached a revision, is closed, or has lagged for too long. */
+  public void at(long wanted, Runnable task) {
+    if (wanted <= revision || closed) {
+      task.run();
+      return;
+    }
+    if (!waiting.containsKey(wanted)) {
+      loop.schedule(CATCH_UP, () -> release(wanted));
+    }
+    waiting.computeIfAbsent(wanted, unused -> new ArrayList<>()).add(task);
+  }
+
+  /** Answers with all consumers whose registration had completed, on any node, before the call. */
+  public void lookUp(String address, Completable<List<RegistrationInfo>> promise) {
+    lookups.merge(address, 1, Integer::sum);
+    Runnable answer =
+        () -> {
+          lookups.computeIfPresent(address, (unused, count) -> count == 1 ? null : count - 1);
+          promise.succeed(consumersOf(address));
+        };
+    Get newest = Get.prefix(keys.consumers(address)).keysOnly().descending(Get.Sort.MOD_REVISION);
+    Futures.relay(
+        client.execute(newest.limit(1), LOOKUP),
+        loop,
+        (read, failure) -> {
+          if (failure == null) {
+            at(read.first().map(KeyValue::modRevision).orElse(0L), answer);
+          } else {
+            answer.run();
+          }
+        });
+  }
+
+  /** Adds or removes a consumer that takes messages of this node only, and so is not stored. */
+  public void setLocal(String address, RegistrationInfo info, boolean present) {
+    setConsumer(address, info, present);
+    announce(address);
+  }
+
+  public CompletableFuture<NodeInfo> nodeInfo(String id) {
+    KeyValue known = nodes.get(id);
+    CompletableFuture<Optional<KeyValue>> stored =
+        known != null && known.value().size() > 0
+            ? CompletableFuture.completedFuture(Optional.of(known))
+            : client.get(keys.node(id));
+    return stored.thenApply(
+        found -> {
+          if (found.isEmpty() || found.get().value().size() == 0) {
+            throw new NoSuchElementException("node " + id + " is not in the cluster");
+          }
+          NodeInfo info = new NodeInfo();
+          info.readFromBuffer(0, Buffer.buffer(found.get().value().toArray()));
+          return info;
+        });
+  }
+
+  private void apply(WatchUpdate update) {
+    if (closed) {
+      return;
+    }
+    Set<String> changed = new LinkedHashSet<>();
+    List<WatchEvent> events = new ArrayList<>(update.events());
+    if (update.isListing()) {
+      events.sort(Comparator.comparingLong(event -> event.keyValue().createRevision()));
+    }
+    for (WatchEvent event : events) {
+      String key = event.key().toString();
+      boolean present = event.type() == WatchEvent.Type.PUT;
+      if (key.startsWith(keys.nodes())) {
+        setNode(key.substring(keys.nodes().length()), present ? event.keyValue() : null, event);
+      } else if (key.startsWith(keys.consumers())) {
+        try {
+          Keys.Consumer consumer = keys.parseConsumer(key);
+          setConsumer(consumer.address(), consumer.info(), present);
+          changed.add(consumer.address());
+        } catch (IllegalArgumentException e) {
+          LOG.log(Level.WARNING, "skipping a key that names no consumer, at " + event.revision());
+        }
+      }
+      if (!present) {
+        presence.restore(key);
+      }
+    }
+    revision = update.revision();
+    changed.forEach(this::announce);
+    release(revision);
+  }
+
+  private void setNode(String id, @Nullable KeyValue stored, WatchEvent event) {
+    KeyValue before = nodes.get(id);
+    // A listing shows a node that has left and returned as a put with another create revision.
+    if (before != null && (stored == null || stored.createRevision() != before.createRevision())) {
+      nodes.remove(id);
+      membership.left(id, nodeIds(), event.revision());
+    }
+    if (stored != null && nodes.put(id, stored) == null) {
+      membership.added(id, nodeIds(), event.revision());
+    }
+  }
+
+  private List<String> nodeIds() {
+    return nodes.entrySet().stream()
+        .sorted(Comparator.comparingLong(node -> node.getValue().createRevision()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private void setConsumer(String address, RegistrationInfo info, boolean present) {
+    Set<RegistrationInfo> all = consumers.computeIfAbsent(address, key -> new LinkedHashSet<>());
+    if (present) {
+      all.add(info);
+    } else {
+      all.remove(info);
+    }
+    if (all.isEmpty()) {
+      consumers.remove(address);
+    }
+  }
+
+  private List<RegistrationInfo> consumersOf(String address) {
+    return List.copyOf(consumers.getOrDefault(address, Set.of()));
+  }
+
+  private void announce(String address) {
+    // The answer to a lookup will be newer. Besides, an empty list would make Vert.x forget the
+    // messages that wait for that answer.
+    if (!lookups.containsKey(address) && listener.wantsUpdatesFor(address)) {
+      listener.registrationsUpdated(new RegistrationUpdateEvent(address, consumersOf(address)));
+    }
+  }
+
+  private void release(long upTo) {
+    while (!waiting.isEmpty() && waiting.firstKey() <= upTo) {
+      waiting.pollFirstEntry().getValue().forEach(Runnable::run);
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.mooring.client.vertx.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.shareddata.ClusterSerializable;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InvalidClassException;
+import java.io.ObjectInputFilter;
+import java.io.ObjectInputFilter.Status;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
+import java.lang.reflect.Constructor;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored form of the keys and values of maps: a letter, then the object.
+ *
+ * <ul>
+ *   <li>{@code S}: a string in UTF-8
+ *   <li>{@code C}: the name of a {@link ClusterSerializable} class, a space, and what it wrote
+ *   <li>{@code J}: Java serialization
+ * </ul>
+ */
+public final class Serializer {
+  private static final ObjectInputFilter LIMITS =
+      ObjectInputFilter.Config.createFilter("maxdepth=32;maxarray=16777216");
+  private static final ObjectInputFilter VALUE_TYPES =
+      ObjectInputFilter.Config.createFilter("java.lang.*;java.math.*;java.time.*;java.util.*;!*");
+
+  private final ClassLoader loader;
+  private final @Nullable ObjectInputFilter filter;
+
+  /** Java serialization reads the JDK's value types, and what {@code filter} allows. */
+  public Serializer(@Nullable ClassLoader loader, @Nullable ObjectInputFilter filter) {
+    this.loader = loader != null ? loader : Serializer.class.getClassLoader();
+    this.filter = filter;
+  }
+
+  Buffer encode(Object object) {
+    Buffer out = Buffer.buffer();
+    // UTF-8 would lose half a surrogate pair.
+    if (object instanceof String text && UTF_8.newEncoder().canEncode(text)) {
+      return out.appendString("S").appendString(text);
+    }
+    if (object instanceof ClusterSerializable own) {
+      Buffer body = Buffer.buffer();
+      own.writeToBuffer(body);
+      return out.appendString("C" + object.getClass().getName() + " ").appendBuffer(body);
+    }
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (ObjectOutputStream stream = new ObjectOutputStream(bytes)) {
+      stream.writeObject(object);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(
+          "cannot serialize a " + object.getClass().getName() + ": " + e, e);
+    }
+    try {
+      // The writer is to hear of a class that is not allowed, not the readers.
+      readJava(bytes.toByteArray(), 0);
+    } catch (IOException | ClassNotFoundException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+    return out.appendString("J").appendBytes(bytes.toByteArray());
+  }
+
+  /** Reads what {@code bytes} hold from {@code offset} to their end. */
+  Object decode(byte[] bytes, int offset) {
+    int start = offset + 1;
+    try {
+      return switch (offset < bytes.length ? bytes[offset] : 0) {
+        case 'S' -> new String(bytes, start, bytes.length - start, UTF_8);
+        case 'C' -> readOwn(bytes, start);
+        case 'J' -> readJava(bytes, start);
+        default -> throw new IOException("no cluster manager wrote it");
+      };
+    } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+      throw new IllegalStateException("cannot read an entry of a shared map: " + e, e);
+    }
+  }
+
+  private Object readOwn(byte[] bytes, int start) throws ReflectiveOperationException {
+    int space = start;
+    while (bytes[space] != ' ') {
+      space++;
+    }
+    // No code of the class runs before its type is checked.
+    Constructor<? extends ClusterSerializable> constructor =
+        Class.forName(new String(bytes, start, space - start, UTF_8), false, loader)
+            .asSubclass(ClusterSerializable.class)
+            .getDeclaredConstructor();
+    constructor.trySetAccessible();
+    ClusterSerializable object = constructor.newInstance();
+    object.readFromBuffer(
+        0, Buffer.buffer().appendBytes(bytes, space + 1, bytes.length - space - 1));
+    return object;
+  }
+
+  private Object readJava(byte[] bytes, int start) throws IOException, ClassNotFoundException {
+    List<String> refused = new ArrayList<>();
+    try (ObjectInputStream stream =
+        new ObjectInputStream(new ByteArrayInputStream(bytes, start, bytes.length - start)) {
+          @Override
+          protected Class<?> resolveClass(ObjectStreamClass type)
+              throws IOException, ClassNotFoundException {
+            try {
+              return Class.forName(type.getName(), false, loader);
+            } catch (ClassNotFoundException perhapsPrimitive) {
+              return super.resolveClass(type);
+            }
+          }
+        }) {
+      ObjectInputFilter classes =
+          info -> {
+            Status status = filter == null ? Status.UNDECIDED : filter.checkInput(info);
+            if (status == Status.UNDECIDED) {
+              status = VALUE_TYPES.checkInput(info);
+            }
+            if (status == Status.REJECTED && info.serialClass() != null) {
+              refused.add(info.serialClass().getTypeName());
+            }
+            return status;
+          };
+      ObjectInputFilter limits = ObjectInputFilter.merge(LIMITS, stream.getObjectInputFilter());
+      stream.setObjectInputFilter(ObjectInputFilter.merge(limits, classes));
+      return stream.readObject();
+    } catch (InvalidClassException e) {
+      if (refused.isEmpty()) {
+        throw e;
+      }
+      throw new IOException(
+          refused.get(0) + " is not allowed in shared maps by the manager's serialFilter", e);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package io.mooring.client.vertx.internal;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.mooring.client.Bytes;
+import io.mooring.client.KeyValue;
+import io.mooring.client.Put;
+import io.mooring.client.vertx.internal.Updater.Change;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.shareddata.Counter;
+import java.util.Optional;
+import java.util.function.LongFunction;
+
+/** A counter as one key with a decimal number; 0 while the key is absent. */
+public final class SharedCounter implements Counter {
+  private final Vertx vertx;
+  private final Updater updater;
+  private final Bytes key;
+
+  public SharedCounter(Vertx vertx, Updater updater, String key) {
+    this.vertx = vertx;
+    this.updater = updater;
+    this.key = Bytes.of(key);
+  }
+
+  @Override
+  public Future<Long> get() {
+    return Futures.onContext(vertx, () -> updater.read(key).thenApply(this::number));
+  }
+
+  @Override
+  public Future<Long> incrementAndGet() {
+    return addAndGet(1);
+  }
+
+  @Override
+  public Future<Long> getAndIncrement() {
+    return getAndAdd(1);
+  }
+
+  @Override
+  public Future<Long> decrementAndGet() {
+    return addAndGet(-1);
+  }
+
+  @Override
+  public Future<Long> addAndGet(long delta) {
+    return update(old -> new Change<>(put(old + delta), old + delta));
+  }
+
+  @Override
+  public Future<Long> getAndAdd(long delta) {
+    return update(old -> new Change<>(put(old + delta), old));
+  }
+
+  @Override
+  public Future<Boolean> compareAndSet(long expected, long value) {
+    return update(old -> Change.onlyIf(old == expected, put(value)));
+  }
+
+  private <R> Future<R> update(LongFunction<Change<R>> rule) {
+    return Futures.onContext(
+        vertx, () -> updater.update(key, completedFuture(seen -> rule.apply(number(seen)))));
+  }
+
+  private Put put(long value) {
+    return Put.of(key, Bytes.of(Long.toString(value)));
+  }
+
+  private long number(Optional<KeyValue> stored) {
+    try {
+      return stored.isEmpty() ? 0 : Long.parseLong(stored.get().value().toString());
+    } catch (NumberFormatException e) {
+      throw new IllegalStateException("the counter " + key + " does not hold a number", e);
+    }
+  }
+}

@@ -1,0 +1,184 @@
+package io.mooring.client.vertx.internal;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.mooring.client.Bytes;
+import io.mooring.client.Delete;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.Put;
+import io.mooring.client.vertx.internal.Updater.Change;
+import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A map with one key for each entry. Vert.x counts TTLs in milliseconds and leases last seconds, so
+ * a value begins with its deadline: 8 bytes of epoch milliseconds. Thread-safe.
+ */
+public final class SharedMap<K, V> {
+  static final long FOREVER = Long.MAX_VALUE;
+
+  private final MooringClient client;
+  private final Updater updater;
+  private final ExpiryLeases leases;
+  private final Serializer serializer;
+  private final Bytes prefix;
+
+  public SharedMap(
+      MooringClient client,
+      Updater updater,
+      ExpiryLeases leases,
+      Serializer serializer,
+      String prefix) {
+    this.client = client;
+    this.updater = updater;
+    this.leases = leases;
+    this.serializer = serializer;
+    this.prefix = Bytes.of(prefix);
+  }
+
+  CompletableFuture<@Nullable V> get(Object key) {
+    return updater.read(storedKey(key)).thenApply(this::liveValue);
+  }
+
+  CompletableFuture<Void> put(K key, V value, long ttlMs) {
+    Bytes stored = storedKey(key);
+    return withPut(stored, value, ttlMs, put -> updater.write(stored, put));
+  }
+
+  /** Lets {@code rule} decide, from the present value and the put of the new one. */
+  <R extends @Nullable Object> CompletableFuture<R> putIf(
+      K key, V value, long ttlMs, BiFunction<@Nullable V, Put, Change<R>> rule) {
+    Bytes stored = storedKey(key);
+    return withPut(
+        stored,
+        value,
+        ttlMs,
+        put ->
+            updater.update(
+                stored, put.thenApply(known -> seen -> rule.apply(liveValue(seen), known))));
+  }
+
+  /** Lets {@code rule} decide, from the present value and the delete of the entry. */
+  <R extends @Nullable Object> CompletableFuture<R> removeIf(
+      Object key, BiFunction<@Nullable V, Delete, Change<R>> rule) {
+    Bytes stored = storedKey(key);
+    Delete delete = Delete.of(KeyRange.key(stored));
+    return updater.update(stored, completedFuture(seen -> rule.apply(liveValue(seen), delete)));
+  }
+
+  CompletableFuture<@Nullable V> remove(Object key) {
+    return removeIf(key, (old, delete) -> new Change<>(old == null ? null : delete, old));
+  }
+
+  CompletableFuture<Void> clear() {
+    return client.executeOnce(Delete.of(KeyRange.prefix(prefix))).thenAccept(done -> {});
+  }
+
+  /** Shows the entries that have not expired, as of one revision, one at a time. */
+  CompletableFuture<Void> scan(Consumer<KeyValue> visitor) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    client
+        .scan(Get.of(KeyRange.prefix(prefix)))
+        .subscribe(
+            new Flow.Subscriber<>() {
+              @Override
+              public void onSubscribe(Flow.Subscription subscription) {
+                var unused = done.whenComplete((end, failure) -> subscription.cancel());
+                subscription.request(Long.MAX_VALUE);
+              }
+
+              @Override
+              public void onNext(KeyValue entry) {
+                try {
+                  if (isLive(entry)) {
+                    visitor.accept(entry);
+                  }
+                } catch (RuntimeException e) {
+                  done.completeExceptionally(e);
+                }
+              }
+
+              @Override
+              public void onError(Throwable failure) {
+                done.completeExceptionally(failure);
+              }
+
+              @Override
+              public void onComplete() {
+                done.complete(null);
+              }
+            });
+    return done;
+  }
+
+  @SuppressWarnings("unchecked")
+  K keyOf(KeyValue entry) {
+    return (K) serializer.decode(entry.key().toArray(), prefix.size());
+  }
+
+  @SuppressWarnings("unchecked")
+  V valueOf(KeyValue entry) {
+    return (V) serializer.decode(entry.value().toArray(), Long.BYTES);
+  }
+
+  /** By {@code equals}, or by the stored form, as arrays and classes without it need. */
+  boolean isSame(@Nullable V present, V expected) {
+    return present != null
+        && (Objects.deepEquals(present, expected)
+            || serializer.encode(present).equals(serializer.encode(expected)));
+  }
+
+  private <R extends @Nullable Object> CompletableFuture<R> withPut(
+      Bytes key, V value, long ttlMs, Function<CompletableFuture<Put>, CompletableFuture<R>> use) {
+    if (ttlMs < 1) {
+      throw new IllegalArgumentException("a TTL must be at least 1 ms: " + ttlMs);
+    }
+    long nowMs = System.currentTimeMillis();
+    long deadlineMs = ttlMs > FOREVER - nowMs ? FOREVER : nowMs + ttlMs;
+    Buffer stored = Buffer.buffer().appendLong(deadlineMs).appendBuffer(serializer.encode(value));
+    Put put = Put.of(key, Bytes.of(stored.getBytes()));
+    Supplier<CompletableFuture<R>> attempt =
+        () ->
+            use.apply(
+                leases
+                    .covering(nowMs, ttlMs)
+                    .thenApply(lease -> lease == 0 ? put : put.withLease(lease)));
+    return attempt
+        .get()
+        .exceptionallyCompose(
+            failure -> {
+              if (!Futures.isReason(failure.getCause(), Reason.NOT_FOUND)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              leases.clear();
+              return attempt.get();
+            });
+  }
+
+  private Bytes storedKey(Object key) {
+    return prefix.concat(Bytes.of(serializer.encode(key).getBytes()));
+  }
+
+  private @Nullable V liveValue(Optional<KeyValue> stored) {
+    return stored.filter(SharedMap::isLive).map(this::valueOf).orElse(null);
+  }
+
+  private static boolean isLive(KeyValue entry) {
+    // What is too short for a deadline is left to the serializer, which names the problem.
+    return entry.value().size() < Long.BYTES
+        || ByteBuffer.wrap(entry.value().toArray()).getLong() > System.currentTimeMillis();
+  }
+}

@@ -1,0 +1,235 @@
+package io.mooring.client.vertx;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.client.Delete;
+import io.mooring.client.Get;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringClient;
+import io.mooring.testkit.MooringCluster;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.shareddata.AsyncMap;
+import io.vertx.core.shareddata.Counter;
+import io.vertx.core.shareddata.Lock;
+import io.vertx.core.spi.cluster.ClusterManager;
+import java.io.ObjectInputFilter;
+import java.net.URI;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.LongStream;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What Vert.x's own tests, in package {@code suite}, leave out: above all, faults of the store. */
+@Timeout(300)
+class ClusterManagerIT {
+  private static MooringCluster cluster;
+  private static MooringClient mooring;
+
+  private final List<Vertx> started = new ArrayList<>();
+
+  @BeforeAll
+  static void start() {
+    cluster = MooringCluster.start();
+    mooring = connect(cluster);
+  }
+
+  @AfterAll
+  static void stop() {
+    mooring.close();
+    cluster.close();
+  }
+
+  @AfterEach
+  void closeNodes() {
+    started.forEach(vertx -> vertx.close().await());
+    started.clear();
+    mooring.blocking().execute(Delete.prefix("/vertx/"));
+  }
+
+  @Test
+  void nodesExchangeMessagesAndLeaveNothingBehind() {
+    ClusterManager manager = MooringClusterManager.create(mooring);
+    Vertx vertx = Vertx.builder().withClusterManager(manager).buildClustered().await();
+    started.add(vertx);
+    Vertx other = node(MooringClusterManager.create(mooring));
+    String address = "a/b %2F\u00e9";
+    other.eventBus().consumer(address, message -> message.reply("pong")).completion().await();
+    other.sharedData().getLock("held").await();
+
+    assertThat(vertx.eventBus().request(address, "ping").await().body()).isEqualTo("pong");
+    assertThatThrownBy(() -> vertx.eventBus().request("a", "ping").await())
+        .hasMessageContaining("No handlers");
+    soon().until(() -> manager.getNodes().size() == 2);
+
+    other.close().await();
+    soon().until(() -> manager.getNodes().equals(List.of(manager.getNodeId())));
+    vertx.close().await();
+    assertThat(stored("/vertx/")).isEmpty();
+  }
+
+  @Test
+  void aNodeWhoseLeaseExpiredReturnsWithItsConsumersButNotItsLocks() {
+    ClusterManager manager =
+        MooringClusterManager.builder()
+            .prefix("/vertx/shop/")
+            .nodeTtl(Duration.ofMinutes(1))
+            .build(mooring);
+    Vertx expiring = node(manager);
+    Vertx lasting =
+        node(
+            MooringClusterManager.builder()
+                .prefix("/vertx/shop/")
+                .nodeTtl(Duration.ofDays(1))
+                .build(mooring));
+    expiring.eventBus().consumer("echo", message -> message.reply("here")).completion().await();
+    Lock lost = expiring.sharedData().getLock("lock").await();
+    long before = stored("/vertx/shop/live/consumers/").get(0).lease();
+
+    cluster.advance(Duration.ofMinutes(2));
+
+    lasting.sharedData().getLock("lock").await();
+    soon().until(() -> stored("/vertx/shop/live/consumers/"), keys -> keys.size() == 1);
+    assertThat(stored("/vertx/shop/live/consumers/").get(0).lease()).isNotEqualTo(before);
+    assertThat(lasting.eventBus().request("echo", "").await().body()).isEqualTo("here");
+    lost.release();
+    assertThatThrownBy(() -> expiring.sharedData().getLockWithTimeout("lock", 0).await())
+        .hasMessage("Timed out waiting to get lock lock");
+  }
+
+  @Test
+  void expiredEntriesAreDeletedAndShareALease() {
+    AsyncMap<Object, Object> map = map(MooringClusterManager.builder());
+    JsonObject json = new JsonObject().put("n", 1);
+    map.put("kept", json).await();
+    for (int i = 0; i < 10; i++) {
+      map.put(i, Buffer.buffer("v"), Duration.ofHours(1).toMillis()).await();
+    }
+    assertThat(map.size().await()).isEqualTo(11);
+    assertThat(stored("/vertx/maps/").stream().map(KeyValue::lease).distinct())
+        .hasSizeBetween(2, 3);
+
+    cluster.advance(Duration.ofMinutes(65));
+
+    assertThat(stored("/vertx/maps/")).hasSize(1);
+    assertThat(map.entries().await()).isEqualTo(Map.of("kept", json));
+    // The lease that the node remembers for this deadline is gone.
+    map.put("again", "v", Duration.ofHours(1).toMillis()).await();
+    assertThat(map.get("again").await()).isEqualTo("v");
+  }
+
+  @Test
+  void whatCannotBeReadOrWrittenFailsWithItsCause() {
+    ObjectInputFilter uris = ObjectInputFilter.Config.createFilter("java.net.URI");
+    AsyncMap<Object, Object> lenient = map(MooringClusterManager.builder().serialFilter(uris));
+    AsyncMap<Object, Object> map = map(MooringClusterManager.builder());
+    lenient.put("uri", URI.create("a:b")).await();
+    map.put("date", List.of(LocalDate.EPOCH)).await();
+    map.put("half", "\ud800").await();
+    mooring.blocking().put("/vertx/maps/map/Sforeign", "written by hand");
+
+    assertThat(map.get("half").await()).isEqualTo("\ud800");
+    assertThat(map.get("date").await()).isEqualTo(List.of(LocalDate.EPOCH));
+    assertThat(lenient.get("uri").await()).isEqualTo(URI.create("a:b"));
+    assertThatThrownBy(() -> map.get("uri").await())
+        .hasMessageContaining("java.net.URI is not allowed");
+    assertThatThrownBy(() -> map.put("k", URI.create("a:b")).await())
+        .hasMessageContaining("java.net.URI is not allowed");
+    assertThatThrownBy(() -> map.get("foreign").await())
+        .hasMessageContaining("no cluster manager wrote it");
+    assertThatThrownBy(() -> map.put("k", "v", 0).await()).hasMessageContaining("at least 1 ms");
+    assertThatThrownBy(
+            () ->
+                started.get(0).eventBus().consumer("a".repeat(9000), m -> {}).completion().await())
+        .hasMessageContaining("the address is too long");
+  }
+
+  @Test
+  void aNodeThatMayNotWriteDoesNotStart() {
+    try (MooringCluster guarded = MooringCluster.builder().user("app", "secret", "/app/").start();
+        MooringClient client =
+            MooringClient.builder()
+                .endpoints(guarded.clientUrls().get(0).toString())
+                .user("app", "secret")
+                .build()) {
+      assertThatThrownBy(() -> node(MooringClusterManager.create(client)))
+          .hasMessageContaining("permission denied");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aCounterIsExactWhileTheLeaderDiesAndConnectionsDrop() {
+    try (MooringCluster three = MooringCluster.start(3);
+        MooringClient first = connect(three);
+        MooringClient second = connect(three)) {
+      List<Counter> counters = new ArrayList<>();
+      for (MooringClient client : List.of(first, second)) {
+        counters.add(
+            node(MooringClusterManager.create(client)).sharedData().getCounter("n").await());
+      }
+      List<Long> seen = new CopyOnWriteArrayList<>();
+      List<Runnable> faults =
+          List.of(three::dropConnections, () -> three.leader().kill(), three::dropConnections);
+      for (Runnable fault : faults) {
+        int before = seen.size();
+        List<Future<Long>> calls = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+          calls.add(counters.get(i % 2).incrementAndGet().andThen(done -> seen.add(done.result())));
+        }
+        soon().pollInterval(Duration.ofMillis(1)).until(() -> seen.size() > before);
+        fault.run();
+        Future.all(calls).await();
+      }
+      assertThat(seen)
+          .containsExactlyInAnyOrderElementsOf(LongStream.rangeClosed(1, 300).boxed().toList());
+      closeNodes();
+    }
+  }
+
+  private AsyncMap<Object, Object> map(MooringClusterManager.Builder builder) {
+    return node(builder.nodeTtl(Duration.ofDays(1)).build(mooring))
+        .sharedData()
+        .getClusterWideMap("map")
+        .await();
+  }
+
+  private Vertx node(ClusterManager manager) {
+    VertxOptions options = new VertxOptions().setEventLoopPoolSize(1);
+    options.getEventBusOptions().setHost("127.0.0.1");
+    Vertx vertx =
+        Vertx.builder().with(options).withClusterManager(manager).buildClustered().await();
+    started.add(vertx);
+    return vertx;
+  }
+
+  private static List<KeyValue> stored(String prefix) {
+    return mooring.blocking().execute(Get.prefix(prefix)).keyValues();
+  }
+
+  private static MooringClient connect(MooringCluster to) {
+    return MooringClient.builder()
+        .endpoints(to.clientUrls().stream().map(URI::toString).toList())
+        .timeout(Duration.ofMinutes(1))
+        .build();
+  }
+
+  private static ConditionFactory soon() {
+    return await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10));
+  }
+}
