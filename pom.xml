@@ -34,6 +34,7 @@
     <module>testkit</module>
     <module>client/shaded</module>
     <module>client/vertx</module>
+    <module>client/grpc</module>
     <module>tests</module>
   </modules>
 
@@ -66,6 +67,8 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- The curves in the report of `mooring bench`; one file of 50 KB without dependencies. -->
     <uplot.version>1.6.30</uplot.version>
+    <!-- What the adapters are compiled against; applications choose their own. -->
+    <grpc.version>1.82.0</grpc.version>
 
     <!-- Tests and benchmarks. -->
     <junit.version>5.14.4</junit.version>

@@ -1,0 +1,185 @@
+package io.mooring.client.grpc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.grpc.Attributes;
+import io.grpc.EquivalentAddressGroup;
+import io.grpc.NameResolver;
+import io.grpc.Status;
+import io.grpc.StatusOr;
+import io.grpc.SynchronizationContext;
+import io.mooring.client.Discovery;
+import io.mooring.client.Registry;
+import io.mooring.client.ServiceInstance;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows one service for one channel. The state belongs to the channel's synchronization context;
+ * host names are looked up on its offload executor, one list at a time.
+ */
+final class MooringNameResolver extends NameResolver {
+  private final Registry registry;
+  private final String service;
+  private final SynchronizationContext context;
+  private final Executor offload;
+
+  private @Nullable Listener2 listener;
+  private @Nullable Discovery discovery;
+  private @Nullable List<ServiceInstance> instances;
+  private boolean resolving;
+  private boolean changed;
+
+  MooringNameResolver(Registry registry, String service, Args args) {
+    this.registry = registry;
+    this.service = service;
+    context = args.getSynchronizationContext();
+    offload = requireNonNull(args.getOffloadExecutor(), "the channel gave no offload executor");
+  }
+
+  @Override
+  public String getServiceAuthority() {
+    return URLEncoder.encode(service, UTF_8);
+  }
+
+  @Override
+  public void start(Listener2 listener) {
+    this.listener = listener;
+    refresh();
+  }
+
+  /** The channel asks when a connection fails, and after an error, with a backoff. */
+  @Override
+  public void refresh() {
+    if (listener == null) {
+      return;
+    }
+    if (instances != null) {
+      // The list is current, but a host name in it may have another address.
+      resolve();
+      return;
+    }
+    try {
+      if (discovery == null) {
+        discovery = registry.discover(service, list -> context.execute(() -> update(list)));
+      }
+    } catch (RuntimeException e) {
+      noFirstList(e);
+      return;
+    }
+    var unused =
+        discovery
+            .ready()
+            .whenComplete(
+                (list, failure) -> {
+                  if (failure != null) {
+                    Throwable cause =
+                        failure instanceof CompletionException
+                            ? requireNonNullElse(failure.getCause(), failure)
+                            : failure;
+                    context.execute(() -> noFirstList(cause));
+                  }
+                });
+  }
+
+  @Override
+  public void shutdown() {
+    listener = null;
+    if (discovery != null) {
+      discovery.close();
+      discovery = null;
+    }
+  }
+
+  private void noFirstList(Throwable cause) {
+    if (instances == null) {
+      report(unavailable("cannot resolve service " + service + ": " + cause.getMessage(), cause));
+    }
+  }
+
+  private void update(List<ServiceInstance> list) {
+    instances = list;
+    resolve();
+  }
+
+  private void resolve() {
+    if (listener == null) {
+      return;
+    }
+    changed = resolving;
+    if (resolving) {
+      return;
+    }
+    resolving = true;
+    List<ServiceInstance> list = requireNonNull(instances);
+    offload.execute(
+        () -> {
+          StatusOr<List<EquivalentAddressGroup>> groups = lookUp(list);
+          context.execute(
+              () -> {
+                resolving = false;
+                report(groups);
+                if (changed) {
+                  resolve();
+                }
+              });
+        });
+  }
+
+  /** Blocks. An instance whose host is unknown is left out, so that it cannot hide the others. */
+  private StatusOr<List<EquivalentAddressGroup>> lookUp(List<ServiceInstance> list) {
+    List<EquivalentAddressGroup> groups = new ArrayList<>();
+    UnknownHostException unknown = null;
+    for (ServiceInstance instance : list) {
+      try {
+        groups.add(addressesOf(instance));
+      } catch (UnknownHostException e) {
+        unknown = e;
+      }
+    }
+    if (!groups.isEmpty()) {
+      return StatusOr.fromValue(groups);
+    }
+    return unknown == null
+        ? unavailable("service " + service + " has no instance that is up", null)
+        : unavailable("no instance of service " + service + " has a known host", unknown);
+  }
+
+  private static EquivalentAddressGroup addressesOf(ServiceInstance instance)
+      throws UnknownHostException {
+    URI url =
+        instance
+            .endpoint("grpc")
+            .or(() -> instance.endpoint("grpcs"))
+            .orElse(instance.endpoints().get(0));
+    List<SocketAddress> addresses = new ArrayList<>();
+    for (InetAddress address : InetAddress.getAllByName(url.getHost())) {
+      addresses.add(new InetSocketAddress(address, url.getPort()));
+    }
+    return new EquivalentAddressGroup(
+        addresses,
+        Attributes.newBuilder().set(MooringNameResolverProvider.INSTANCE, instance).build());
+  }
+
+  private static StatusOr<List<EquivalentAddressGroup>> unavailable(
+      String description, @Nullable Throwable cause) {
+    return StatusOr.fromStatus(Status.UNAVAILABLE.withDescription(description).withCause(cause));
+  }
+
+  private void report(StatusOr<List<EquivalentAddressGroup>> groups) {
+    if (listener != null) {
+      listener.onResult2(ResolutionResult.newBuilder().setAddressesOrError(groups).build());
+    }
+  }
+}
