@@ -35,6 +35,7 @@
     <module>client/shaded</module>
     <module>client/vertx</module>
     <module>client/grpc</module>
+    <module>client/spring</module>
     <module>tests</module>
   </modules>
 
@@ -69,6 +70,8 @@
     <uplot.version>1.6.30</uplot.version>
     <!-- What the adapters are compiled against; applications choose their own. -->
     <grpc.version>1.82.0</grpc.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
 
     <!-- Tests and benchmarks. -->
     <junit.version>5.14.4</junit.version>

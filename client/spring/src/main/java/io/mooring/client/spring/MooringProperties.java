@@ -1,0 +1,78 @@
+package io.mooring.client.spring;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The properties of the starter. Their descriptions here are what an IDE shows.
+ *
+ * @param endpoints Members to begin with, each as host:port or as a URL.
+ * @param discoverMembers Whether to also use the URLs that the members advertise.
+ * @param timeout Time for a call, for the registration, and for the first list of a service.
+ * @param failoverTimeout Time that a member may be silent before the client leaves it.
+ * @param sessionTtl Time after which an application that has died leaves the registry.
+ * @param username User to log in as.
+ * @param password Password of the user.
+ * @param tls Files for TLS, in PEM format.
+ * @param registration How this application appears in the registry.
+ */
+@ConfigurationProperties("mooring")
+record MooringProperties(
+    @DefaultValue("localhost:2379") List<String> endpoints,
+    @DefaultValue("true") boolean discoverMembers,
+    @DefaultValue("10s") Duration timeout,
+    @DefaultValue("2s") Duration failoverTimeout,
+    @DefaultValue("15s") Duration sessionTtl,
+    @Nullable String username,
+    @Nullable String password,
+    @DefaultValue TlsFiles tls,
+    @DefaultValue Instance registration) {
+
+  /**
+   * @param caFile Certificates of the CAs to trust, instead of those of the JVM.
+   * @param certFile Certificate of this client.
+   * @param keyFile Private key of that certificate.
+   */
+  record TlsFiles(@Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile) {}
+
+  /**
+   * @param enabled Whether to register this application.
+   * @param failFast Whether the application fails to start if it cannot register. Otherwise it
+   *     starts, and registers when it can.
+   * @param name Name of the service. Defaults to spring.application.name.
+   * @param id Id of this instance. Defaults to host:port.
+   * @param host Host at which others reach it. Defaults to server.address, or to the first address
+   *     of the machine that is not a loopback address.
+   * @param port Port at which others reach it. Defaults to that of the web server.
+   * @param scheme Scheme of its URL. Defaults to https if server.ssl is set, otherwise to http.
+   * @param endpoints Further endpoints, as URLs such as grpc://10.0.0.7:9090.
+   * @param version Version of the application.
+   * @param weight Its share of the traffic, relative to the other weights. Defaults to 100.
+   * @param zone Its zone. Defaults to spring.cloud.loadbalancer.zone.
+   * @param metadata Further metadata.
+   */
+  record Instance(
+      @DefaultValue("true") boolean enabled,
+      @DefaultValue("true") boolean failFast,
+      @Nullable String name,
+      @Nullable String id,
+      @Nullable String host,
+      @Nullable Integer port,
+      @Nullable String scheme,
+      @DefaultValue List<String> endpoints,
+      @Nullable String version,
+      @Nullable Integer weight,
+      @Nullable String zone,
+      @DefaultValue Map<String, String> metadata) {}
+
+  /** Leaves out the password. */
+  @Override
+  public String toString() {
+    return "MooringProperties" + endpoints;
+  }
+}

@@ -1,0 +1,77 @@
+package io.mooring.client.spring.internal;
+
+import io.mooring.client.ServiceInstance;
+import java.net.URI;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.serviceregistry.Registration;
+
+/**
+ * An instance as Spring Cloud sees it: at its first HTTP endpoint, or else its main one. The class
+ * is public so that Jackson and Spring's expressions can call its getters.
+ */
+public final class SpringInstance implements Registration {
+  private final ServiceInstance instance;
+  private final URI url;
+
+  public SpringInstance(ServiceInstance instance) {
+    this.instance = instance;
+    url =
+        instance.endpoints().stream()
+            .filter(endpoint -> endpoint.getScheme().matches("(?i)https?"))
+            .findFirst()
+            .orElse(instance.endpoints().get(0));
+  }
+
+  @Override
+  public String getInstanceId() {
+    return instance.id();
+  }
+
+  @Override
+  public String getServiceId() {
+    return instance.name();
+  }
+
+  /** An IPv6 address keeps its brackets, since Spring puts the host into URLs as it is. */
+  @Override
+  public String getHost() {
+    return url.getHost();
+  }
+
+  @Override
+  public int getPort() {
+    return url.getPort();
+  }
+
+  @Override
+  public boolean isSecure() {
+    return url.getScheme().equalsIgnoreCase("https") || url.getScheme().equalsIgnoreCase("grpcs");
+  }
+
+  @Override
+  public URI getUri() {
+    return URI.create((isSecure() ? "https://" : "http://") + getHost() + ":" + getPort());
+  }
+
+  @Override
+  public Map<String, String> getMetadata() {
+    return instance.metadata();
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof SpringInstance that && instance.equals(that.instance);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(instance.name(), instance.id());
+  }
+
+  @Override
+  public String toString() {
+    return instance.toString();
+  }
+}

@@ -1,0 +1,240 @@
+package io.mooring.client.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException;
+import io.mooring.client.Registration;
+import io.mooring.client.ServiceInstance;
+import io.mooring.client.ServiceInstance.Status;
+import io.mooring.testkit.ClientCertificates;
+import io.mooring.testkit.MooringCluster;
+import io.mooring.testkit.MooringTest;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
+import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+
+/** Without a web server, which takes seconds to start; the example {@code discovery} has one. */
+@MooringTest
+@Timeout(300)
+class StarterIT {
+  @EnableAutoConfiguration
+  static class Application {}
+
+  private final List<ConfigurableApplicationContext> started = new ArrayList<>();
+  private final List<Status> whileStarting = new ArrayList<>();
+  private String endpoint;
+  private MooringClient mooring;
+
+  @BeforeEach
+  void connect(MooringCluster cluster) {
+    endpoint = cluster.clientUrls().get(0).toString();
+    mooring = MooringClient.builder().endpoints(endpoint).timeout(Duration.ofMinutes(1)).build();
+  }
+
+  @AfterEach
+  void close() {
+    started.forEach(ConfigurableApplicationContext::close);
+    mooring.close();
+  }
+
+  @Test
+  void theRegistrationFollowsTheLifeOfTheApplication() {
+    ApplicationRunner runner = arguments -> whileStarting.addAll(statuses());
+    ConfigurableApplicationContext context =
+        run(
+            application(
+                    "spring.application.name=shop",
+                    "local.server.port=8443",
+                    "server.address=::1",
+                    "server.ssl.bundle=web",
+                    "spring.cloud.loadbalancer.zone=eu-1",
+                    "mooring.registration.weight=7",
+                    "mooring.registration.endpoints=grpc://shop.example:9090",
+                    "mooring.registration.metadata.team=red")
+                .initializers(
+                    (GenericApplicationContext beans) ->
+                        beans.registerBean(ApplicationRunner.class, () -> runner)));
+
+    assertThat(whileStarting).containsExactly(Status.STARTING);
+    awaitStatuses(Status.UP);
+    ServiceInstance stored = mooring.registry().instances("shop").join().get(0);
+    assertThat(stored.endpoints())
+        .map(URI::toString)
+        .containsExactly("https://[0:0:0:0:0:0:0:1]:8443", "grpc://shop.example:9090");
+    assertThat(stored.metadata()).isEqualTo(Map.of("team", "red", "weight", "7", "zone", "eu-1"));
+
+    AvailabilityChangeEvent.publish(context, ReadinessState.REFUSING_TRAFFIC);
+    awaitStatuses(Status.DOWN);
+    AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+    awaitStatuses(Status.UP);
+    context.stop();
+    assertThat(statuses()).isEmpty();
+    context.start();
+    awaitStatuses(Status.UP);
+    context.close();
+    assertThat(statuses()).isEmpty();
+  }
+
+  @Test
+  void discoveryAndTheLoadBalancerFollowChangesPastTheCache(MooringCluster cluster) {
+    ConfigurableApplicationContext context =
+        run(
+            application(
+                "spring.cloud.loadbalancer.cache.ttl=1h",
+                "spring.cloud.loadbalancer.configurations=zone-preference",
+                "spring.cloud.loadbalancer.zone=near"));
+    assertThat(context.getBeanNamesForType(LoadBalancerCacheManager.class)).hasSize(1);
+    DiscoveryClient discovery = context.getBean(DiscoveryClient.class);
+    LoadBalancerClient balancer = context.getBean(LoadBalancerClient.class);
+    assertThat(discovery.getInstances("pay")).isEmpty();
+
+    register(ServiceInstance.builder("pay", "grpc://far:1").endpoint("https://far:2").zone("far"));
+    soon().until(() -> discovery.getInstances("pay").size() == 1);
+    assertThat(chosen(balancer)).containsExactly("https://far:2");
+    Registration near = register(ServiceInstance.builder("pay", "http://near:3").zone("near"));
+    soon().until(() -> chosen(balancer), Set.of("http://near:3")::equals);
+
+    ReactiveDiscoveryClient reactive = context.getBean(ReactiveDiscoveryClient.class);
+    assertThat(reactive.getInstances("pay").collectList().block())
+        .hasSize(2)
+        .isEqualTo(discovery.getInstances("pay"));
+    assertThat(reactive.getServices().collectList().block()).containsExactly("pay");
+    assertThat(discovery.getServices()).containsExactly("pay");
+
+    near.close();
+    soon().until(() -> chosen(balancer), Set.of("https://far:2")::equals);
+    cluster.member(0).pause();
+    assertThat(chosen(balancer)).containsExactly("https://far:2");
+    cluster.member(0).resume();
+  }
+
+  @Test
+  @Tag("long")
+  void withoutMooringTheStartFailsOrTheRegistrationComesLater(MooringCluster cluster) {
+    cluster.member(0).pause();
+    SpringApplicationBuilder strict = shop().properties("mooring.timeout=1s");
+    assertThatThrownBy(() -> run(strict))
+        .hasStackTraceContaining("cannot register in Mooring")
+        .hasStackTraceContaining("mooring.registration.fail-fast=false");
+
+    ConfigurableApplicationContext patient =
+        run(shop().properties("mooring.timeout=1s", "mooring.registration.fail-fast=false"));
+    DiscoveryClient discovery = patient.getBean(DiscoveryClient.class);
+    assertThatThrownBy(() -> discovery.getInstances("shop"))
+        .isInstanceOfSatisfying(
+            MooringException.class,
+            e -> assertThat(e.reason()).isEqualTo(MooringException.Reason.UNAVAILABLE));
+
+    cluster.member(0).resume();
+    soon().ignoreExceptions().until(() -> discovery.getInstances("shop").size() == 1);
+  }
+
+  @Test
+  @Tag("long")
+  void tlsAndAUserComeFromProperties() {
+    try (MooringCluster guarded =
+        MooringCluster.builder().mutualTls().user("app", "secret").start()) {
+      ClientCertificates files = guarded.certificates("nobody");
+      endpoint = guarded.clientUrls().get(0).toString();
+      try (ConfigurableApplicationContext context =
+          run(
+              shop()
+                  .properties(
+                      "mooring.username=app",
+                      "mooring.password=secret",
+                      "mooring.tls.ca-file=" + files.caFile(),
+                      "mooring.tls.cert-file=" + files.certificateFile(),
+                      "mooring.tls.key-file=" + files.keyFile()))) {
+        assertThat(context.getBean(DiscoveryClient.class).getServices()).containsExactly("shop");
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void incompleteSettingsAreNamedAndEachPartCanBeTurnedOff() {
+    assertThatThrownBy(() -> run(application("mooring.registration.port=80")))
+        .hasStackTraceContaining("set spring.application.name");
+    assertThatThrownBy(() -> run(application("mooring.username=app")))
+        .hasStackTraceContaining("set both mooring.username and mooring.password");
+
+    run(shop().properties("mooring.registration.enabled=false"));
+    assertThat(run(shop().properties("mooring.enabled=false")).getBeansOfType(MooringClient.class))
+        .isEmpty();
+    assertThat(statuses()).isEmpty();
+  }
+
+  private SpringApplicationBuilder shop() {
+    return application(
+        "spring.application.name=shop",
+        "mooring.registration.host=shop.example",
+        "mooring.registration.port=80");
+  }
+
+  private SpringApplicationBuilder application(String... properties) {
+    return new SpringApplicationBuilder(Application.class)
+        .web(WebApplicationType.NONE)
+        .properties(
+            "spring.main.banner-mode=off",
+            "mooring.timeout=1m",
+            "mooring.failover-timeout=1m",
+            "mooring.endpoints=" + endpoint)
+        .properties(properties);
+  }
+
+  private ConfigurableApplicationContext run(SpringApplicationBuilder application) {
+    ConfigurableApplicationContext context = application.run();
+    started.add(context);
+    return context;
+  }
+
+  private static Set<String> chosen(LoadBalancerClient balancer) {
+    return Stream.generate(() -> balancer.choose("pay").getUri().toString())
+        .limit(4)
+        .collect(Collectors.toSet());
+  }
+
+  private Registration register(ServiceInstance.Builder instance) {
+    return mooring.registry().register(instance.build()).join();
+  }
+
+  private void awaitStatuses(Status... expected) {
+    soon().until(this::statuses, List.of(expected)::equals);
+  }
+
+  private List<Status> statuses() {
+    return mooring.registry().instances("shop").join().stream()
+        .map(ServiceInstance::status)
+        .toList();
+  }
+
+  private static ConditionFactory soon() {
+    return await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10));
+  }
+}
