@@ -108,8 +108,8 @@
     <maven.deploy.skip>${unpublished}</maven.deploy.skip>
     <japicmp.skip>${unpublished}</japicmp.skip>
 
-    <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
-    <!-- Tests wait more than they compute, and none lives long enough for the optimizing compiler. -->
+    <!-- Tests wait for much of their time. Each integration test brings processes of its own. -->
+    <unit.forks>3</unit.forks>
     <test.forks>2</test.forks>
     <!-- Tests with @Tag("long") run with -Plong only, as in .ci/run; "faults" with -Pfaults. -->
     <test.excluded>long,faults</test.excluded>
@@ -123,7 +123,9 @@
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
+    <!-- No test lives long enough for the optimizing compiler. -->
     <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.speed>
+    <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
     <test.jvm.opens>--add-opens java.base/java.nio=ALL-UNNAMED --add-exports java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
   </properties>
 
@@ -425,7 +427,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <forkCount>${test.forks}</forkCount>
+            <forkCount>${unit.forks}</forkCount>
             <excludedGroups>${test.excluded}</excludedGroups>
             <argLine>${test.jvm.speed} ${test.jvm.opens} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Runs every operation of {@code mooring bench} against a member, which must answer all rightly.
  */
+@Tag("long")
 class BenchLoadTest {
 
   private static final KeySpace SPACE = KeySpace.of(1_200, 300, 8);
@@ -140,7 +141,6 @@ class BenchLoadTest {
   }
 
   @Test
-  @Tag("long")
   void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     Registry registry = new Registry(connector, List.of(endpoint), 50, 10);

@@ -288,6 +288,7 @@ class JwtTokensTest {
   }
 
   @Test
+  @Tag("long")
   void keysThatDoNotFitAreRefusedWithTheRule() throws Exception {
     Path rsa = files.privateKey("RS256");
     Path text = Files.writeString(directory.resolve("text"), "no key\n");

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -95,6 +96,7 @@ class PasswordHasherTest {
   /** The shortest of several times, which is hardly disturbed by other work of the machine. */
   @Test
   @Covers("B53")
+  @Tag("long")
   void unknownUsersTakeAsLongAsOthers() {
     PasswordHasher slow = new PasswordHasher(pool, 9);
     String hash = await(slow.hash(loop, NO_DEADLINE, "alice", "secret"));

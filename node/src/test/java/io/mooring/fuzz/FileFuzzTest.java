@@ -32,6 +32,7 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
@@ -156,6 +157,7 @@ class FileFuzzTest {
 
   @Test
   @Covers("X22")
+  @Tag("long")
   void keysForTokens(TestReporter reporter) throws Exception {
     KeyFiles keys = new KeyFiles(directory);
     List<byte[]> privateKeys = read(keys.privateForms());

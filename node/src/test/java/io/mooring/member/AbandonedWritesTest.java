@@ -21,6 +21,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ class AbandonedWritesTest {
 
   @Test
   @Covers("P7")
+  @Tag("long")
   void areNotAppliedWhenTheQuorumReturns() throws IOException {
     try (TestCluster cluster = new TestCluster(directory)) {
       cluster.found("a", "b");

@@ -22,6 +22,7 @@ import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -39,6 +40,7 @@ class LargeRevisionTest {
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
   @Covers({"P12", "P15"})
+  @Tag("long")
   void watchersOfOneStreamGetALargeDeleteWholeOrInFragments(
       String engine, @TempDir Path directory) {
     try (TestNode node = TestNode.start(directory.resolve(engine), engine);

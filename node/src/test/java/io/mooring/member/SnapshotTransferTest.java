@@ -116,6 +116,7 @@ class SnapshotTransferTest {
     "rocksdb,memory"
   })
   @Covers({"R24", "S15", "F11"})
+  @Tag("long")
   void everyEngineLoadsTheSnapshotsOfEveryOther(String from, String to) throws IOException {
     SnapshotMember one = member(1, from);
     SnapshotMember two = member(2, to);

@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -112,6 +113,7 @@ class TlsClusterTest {
 
   @Test
   @Covers({"X9", "X10"})
+  @Tag("long")
   void certificatesAndAuthoritiesChangeWhileAClientWrites() throws Exception {
     TestAuthority oldClients = new TestAuthority(directory, "old clients");
     TestAuthority oldPeers = new TestAuthority(directory, "old peers");

@@ -3,6 +3,7 @@ package io.mooring.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.raft.core.Entry;
@@ -85,7 +86,7 @@ class RaftDriverCrashTest {
   @Test
   @Covers({"P5", "P3", "F3", "F5", "R2", "R9"})
   void acknowledgedWritesSurviveRandomCrashes() {
-    int seeds = 150;
+    int seeds = Volume.of(40, 150);
     int acknowledgedInAll = 0;
     for (long seed = 1; seed <= seeds; seed++) {
       try {

@@ -45,6 +45,7 @@ import java.util.Comparator;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -131,6 +132,7 @@ class KvServiceTest {
   }
 
   @Test
+  @Tag("long")
   void rangesOfEverySize() {
     for (int i = 0; i < 3000; i++) {
       put(String.format("k%05d", i), "v" + i);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class WatchHubSimTest {
 
-  private static final int SEEDS = Integer.getInteger("mooring.seeds", 20);
+  private static final int SEEDS = Integer.getInteger("mooring.seeds", 80);
   private static final int KEYS = 12;
 
   @TempDir Path directory;

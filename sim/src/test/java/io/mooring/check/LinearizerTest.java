@@ -9,6 +9,7 @@ import io.mooring.check.Operation.Mode;
 import io.mooring.check.Operation.Outcome;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +45,7 @@ class LinearizerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("long")
   void correctHistoriesOfAnyLengthPass(boolean list) {
     RandomHistories random = new RandomHistories(seed);
     for (int i = 0; i < 200; i++) {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ class SortedPartsTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("long")
   void allPartsTogetherEqualTheWholeRange() {
     long seed = Seed.of("seed");
     Random random = new Random(seed);

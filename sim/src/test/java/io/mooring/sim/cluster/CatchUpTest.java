@@ -124,6 +124,7 @@ class CatchUpTest {
 
   @Test
   @Covers("R25")
+  @Tag("long")
   void theLogGrowsBeyondItsLimitWhileAMemberReceivesASnapshot() {
     Member away = follower();
     write(leader());

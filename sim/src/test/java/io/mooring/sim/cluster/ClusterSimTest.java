@@ -62,6 +62,7 @@ class ClusterSimTest {
 
   @Test
   @Covers({"C7", "C8"})
+  @Tag("long")
   void membersAgreeWhenNothingGoesWrong() {
     Run.Result result =
         Run.of(

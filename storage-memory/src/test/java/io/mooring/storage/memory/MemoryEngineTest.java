@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,6 +66,7 @@ class MemoryEngineTest implements EngineListener {
 
   /** The default quota of a server depends on this number. */
   @Test
+  @Tag("long")
   void heapUseIsEstimatedWithinAFifthAndReleasedByCompaction() throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +78,7 @@ class RocksStoreTest {
    * data.
    */
   @Test
+  @Tag("long")
   void aViewHasEverythingThatWasCommittedBeforeItWasOpened() throws Exception {
     AtomicLong committed = new AtomicLong();
     AtomicBoolean done = new AtomicBoolean();

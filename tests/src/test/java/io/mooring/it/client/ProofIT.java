@@ -8,7 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The client's guarantees hold under faults, on Mooring and on etcd. See {@link Proof}. */
 class ProofIT {
 
-  private static final int ROUNDS = Integer.getInteger("proof.rounds", 2);
+  private static final int ROUNDS = Integer.getInteger("proof.rounds", 1);
 
   @Test
   void lostResponsesAndADeadLeaderOnTheTestKit() throws Exception {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Adds, promotes and removes members and moves the leadership, with the etcdctl commands that
  * operators use.
  */
+@Tag("long")
 class MembershipIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);

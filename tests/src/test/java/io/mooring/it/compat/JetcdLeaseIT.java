@@ -29,10 +29,12 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every lease call and option of jetcd. */
+@Tag("long")
 class JetcdLeaseIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);

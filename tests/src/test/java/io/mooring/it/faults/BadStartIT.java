@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the right exit code, and changes no file. {@code BadConfigTest} tests the rules for single
  * settings without starting processes.
  */
+@Tag("long")
 class BadStartIT {
 
   @TempDir Path temp;
@@ -108,7 +109,6 @@ class BadStartIT {
 
   @Test
   @Covers({"B63", "B65", "B73", "B76"})
-  @Tag("long")
   void refusesInvalidSettings() throws IOException {
     assertRefused(2, with("--data-dri=x"), "unknown flag \"--data-dri\"", "--data-dir?");
     assertRefused(1, with("stray"), "unexpected argument \"stray\"");
@@ -140,7 +140,6 @@ class BadStartIT {
 
   @Test
   @Covers("B72")
-  @Tag("long")
   void refusesUnusableDirectories() throws IOException {
     assertRefused(1, with("--data-dir=/proc/mooring"), "data-dir: /proc/mooring: ");
     Path file = Files.writeString(temp.resolve("file"), "a file");
@@ -158,7 +157,6 @@ class BadStartIT {
 
   @Test
   @Covers({"B67", "B73", "B88", "S18", "S21", "F20"})
-  @Tag("long")
   void refusesDirectoriesOfOtherMembers() throws IOException {
     ResponseHeader used = use(data());
     // As in etcd, settings for the first start of a cluster are ignored on later starts.
@@ -201,7 +199,6 @@ class BadStartIT {
   }
 
   @Test
-  @Tag("long")
   void aKeyOfTokensThatCannotBeUsedEndsTheStart() {
     String absent = temp.resolve("absent.pem").toString();
     assertRefused(

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A member that knows secrets of every kind. Neither its log, from the banner to the last line and
  * with the finest level, nor the pages for diagnosis show any of them.
  */
+@Tag("long")
 class SecretsIT {
 
   private static final String KEY = "secretKey7531";

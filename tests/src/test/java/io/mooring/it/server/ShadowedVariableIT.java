@@ -7,10 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A {@code MOORING_} variable that an image sets must not defeat the user's in silence. */
+@Tag("long")
 class ShadowedVariableIT {
 
   @TempDir Path directory;

@@ -107,6 +107,7 @@ class StopIT {
 
   /** A systemd unit with {@code Type=notify} needs these messages. */
   @Test
+  @Tag("long")
   void notifiesSystemdWhenReadyAndWhenStopping() throws IOException {
     String address = "@mooring-it/" + ProcessHandle.current().pid();
     int port = Tools.freePort();
@@ -144,6 +145,7 @@ class StopIT {
   }
 
   @Test
+  @Tag("long")
   void stopEndsOpenWatchesWithAnErrorAndWithoutDelay() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
