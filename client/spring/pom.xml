@@ -42,6 +42,18 @@
       <artifactId>mooring-client-shaded</artifactId>
     </dependency>
     <dependency>
+      <!-- The same API, for `mvn compile` and IDEs: the relocated jar is empty before `package`. -->
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-client</artifactId>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
       <version>${spring-cloud-commons.version}</version>
