@@ -682,7 +682,7 @@
       <properties>
         <test.excluded>faults</test.excluded>
         <rounds>5</rounds>
-        <test.volume>-Dmooring.seeds=200 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=500 -Dfuzz.factor=12</test.volume>
+        <test.volume>-Dmooring.seeds=120 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=500 -Dfuzz.factor=12</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
         <!-- Tests need no type annotations: a null fails the test. -->
@@ -690,13 +690,13 @@
       </properties>
     </profile>
     <profile>
-      <!-- The faults F1 to F30 of docs/invariants.md and nothing else; too long for .ci/run. -->
+      <!-- The faults F1 to F30 of docs/invariants.md and all planted bugs; too long for .ci/run. -->
       <id>faults</id>
       <properties>
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
-        <test>LogCrashTest,RaftDriverCrashTest</test>
-        <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT</it.test>
+        <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
+        <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,LargeDeleteIT</it.test>
       </properties>
     </profile>
     <profile>

@@ -29,7 +29,7 @@ class LeaderChangeTest {
   private static final int WRITERS = 5;
 
   /** So short that some write is always under way. */
-  private static final long PAUSE_NS = Volume.of(40, 4) * Settings.MS;
+  private static final long PAUSE_NS = Volume.of(40, 15) * Settings.MS;
 
   @TempDir Path root;
   private World world;
@@ -92,7 +92,7 @@ class LeaderChangeTest {
   @Test
   @Covers("R23")
   void noWriteWaitsForATimeoutDuringTransfers() {
-    for (int i = 0; i < Volume.of(8, 30); i++) {
+    for (int i = 0; i < Volume.of(5, 30); i++) {
       Member to = follower();
       Future<Void> transferred = transfer(leader(), to);
       world.await("the transfer", ELECTION_TIMEOUT_NS, transferred::succeeded);

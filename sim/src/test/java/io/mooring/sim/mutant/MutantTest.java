@@ -24,14 +24,14 @@ class MutantTest {
     }
   }
 
-  /** A change of the program that displaces a bug shows here, and not only in the long build. */
+  /** A change of the program that displaces a bug shows here, and not only with {@code -Pfaults}. */
   @ParameterizedTest
   @EnumSource(Mutant.class)
   void everyBugFitsTheSource(Mutant mutant) throws IOException {
     assertThat(mutant.source()).isNotEmpty();
   }
 
-  /** Bugs that the first seeds find; the long build looks for all of them. */
+  /** Bugs that the first seeds find; {@code -Pfaults} looks for all of them. */
   @ParameterizedTest
   @EnumSource(value = Mutant.class, names = "READ_WITHOUT_QUORUM")
   void theFirstSeedsFindCommonBugs(Mutant mutant) throws Exception {
@@ -50,7 +50,7 @@ class MutantTest {
         .containsPattern("Repeat it: ./mooring sim --seed \\d+ --seeds 1 --seconds 15\\n$");
   }
 
-  @Tag("long")
+  @Tag("faults")
   @ParameterizedTest
   @EnumSource(Mutant.class)
   void everyBugIsFound(Mutant mutant) throws Exception {
