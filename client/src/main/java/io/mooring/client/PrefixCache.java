@@ -168,7 +168,8 @@ public final class PrefixCache<T> implements AutoCloseable {
     try {
       return Optional.of(event.keyValue().value(codec));
     } catch (RuntimeException e) {
-      String text = "a cache cannot decode " + event.keyValue() + ": " + e;
+      // The message of a parser quotes its input, which may be a secret.
+      String text = "a cache cannot decode " + event.keyValue() + ": " + e.getClass().getName();
       LOG.log(System.Logger.Level.WARNING, text.replaceAll("\\p{Cntrl}", "?"));
       return Optional.empty();
     }

@@ -3,6 +3,7 @@ package io.mooring.it.client;
 import static io.mooring.client.BlockingClient.await;
 import static io.mooring.it.client.Clients.fails;
 import static io.mooring.it.client.Clients.until;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,6 +41,7 @@ import io.mooring.client.internal.Internals;
 import io.mooring.it.client.Clients.Recorder;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.Vertx;
+import java.io.ByteArrayOutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +54,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.logging.Handler;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -350,6 +356,22 @@ class ClientCallsIT {
     assertThat(cache.revision()).isEqualTo(last);
     cache.close();
     assertThat(cache.ended()).isCompleted();
+  }
+
+  @Test
+  void aCacheLogsNoValue() {
+    store.put("/secret/password", "hunter2");
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    Handler handler = new StreamHandler(log, new SimpleFormatter());
+    Logger logger = Logger.getLogger(PrefixCache.class.getName());
+    logger.addHandler(handler);
+    try (PrefixCache<Long> cache = client.cache("/secret/", Codec.LONG)) {
+      await(cache.ready());
+    } finally {
+      logger.removeHandler(handler);
+      handler.close();
+    }
+    assertThat(log.toString(UTF_8)).contains("/secret/password").doesNotContain("hunter2");
   }
 
   @Test
