@@ -206,7 +206,9 @@ final class Registrar {
             steps.retry(
                 () -> {
                   opening = false;
-                  all().forEach(Publication::rewrite);
+                  if (!services.isEmpty()) {
+                    open();
+                  }
                 });
           }
         });
@@ -234,7 +236,7 @@ final class Registrar {
   /** This client's instances of one service, and the control keys of that service. */
   private final class Service {
     final String name;
-    final Map<String, Publication> publications = new HashMap<>();
+    final Map<String, Publication> publications = new HashMap<>(2);
     final Map<String, String> controls = new HashMap<>();
     Steps.Watching controlKeys;
     boolean listed;

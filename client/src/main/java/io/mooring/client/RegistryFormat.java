@@ -4,7 +4,6 @@ import io.mooring.client.ServiceInstance.Status;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +36,14 @@ final class RegistryFormat {
     return prefix(directory, instance.name()) + instance.id();
   }
 
+  /**
+   * Throws now what would otherwise be thrown in the middle of a write, and leave it unfinished.
+   */
+  static ServiceInstance checkStorable(ServiceInstance instance) {
+    var unused = Bytes.utf8(encode(instance));
+    return instance;
+  }
+
   static String encode(ServiceInstance instance) {
     JsonObject json =
         new JsonObject()
@@ -44,9 +51,7 @@ final class RegistryFormat {
             .put("name", instance.name())
             .put("version", instance.version())
             .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
-            .put(
-                "endpoints",
-                new JsonArray(instance.endpoints().stream().map(URI::toString).toList()))
+            .put("endpoints", new JsonArray(instance.urls()))
             .put("Addr", instance.address());
     if (instance.status() != Status.UP) {
       json.put("status", instance.status().name());

@@ -37,14 +37,17 @@ public final class ServiceInstance {
   private final String name;
   private final String id;
   private final String version;
-  private final List<URI> endpoints;
+  private final List<String> urls;
   private final Map<String, String> metadata;
   private final int weight;
   private final Status status;
 
+  /** Parsed when first asked for: a URI takes several times the heap of its text. */
+  private volatile @Nullable List<URI> endpoints;
+
   private ServiceInstance(Builder builder) {
     name = builder.name;
-    endpoints = List.copyOf(builder.endpoints);
+    urls = List.copyOf(builder.urls);
     id = builder.id != null ? builder.id : address();
     version = builder.version;
     metadata = Collections.unmodifiableMap(new TreeMap<>(builder.metadata));
@@ -69,7 +72,7 @@ public final class ServiceInstance {
     Builder builder = new Builder(name);
     builder.id = id;
     builder.version = version;
-    builder.endpoints.addAll(endpoints);
+    builder.urls.addAll(urls);
     builder.metadata.putAll(metadata);
     builder.status = status;
     return builder;
@@ -92,23 +95,32 @@ public final class ServiceInstance {
 
   /** One URL for each port, the main one first. Never empty. */
   public List<URI> endpoints() {
-    return endpoints;
+    List<URI> parsed = endpoints;
+    if (parsed == null) {
+      parsed = urls.stream().map(URI::create).toList();
+      endpoints = parsed;
+    }
+    return parsed;
+  }
+
+  List<String> urls() {
+    return urls;
   }
 
   /** The first endpoint with this scheme, such as {@code grpc}, whatever its case. */
   public Optional<URI> endpoint(String scheme) {
-    return endpoints.stream().filter(url -> url.getScheme().equalsIgnoreCase(scheme)).findFirst();
+    return endpoints().stream().filter(url -> url.getScheme().equalsIgnoreCase(scheme)).findFirst();
   }
 
   /** The host of the main endpoint; an IPv6 address comes without brackets. */
   public String host() {
-    String host = endpoints.get(0).getHost();
+    String host = endpoints().get(0).getHost();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
   /** The port of the main endpoint. */
   public int port() {
-    return endpoints.get(0).getPort();
+    return endpoints().get(0).getPort();
   }
 
   /** All metadata, sorted by key. It includes {@code weight}, and {@code zone} if there is one. */
@@ -133,7 +145,8 @@ public final class ServiceInstance {
 
   /** The main endpoint as {@code host:port}. */
   String address() {
-    return endpoints.get(0).getHost() + ":" + port();
+    URI main = URI.create(urls.get(0));
+    return main.getHost() + ":" + main.getPort();
   }
 
   @Override
@@ -142,19 +155,19 @@ public final class ServiceInstance {
         && name.equals(that.name)
         && id.equals(that.id)
         && version.equals(that.version)
-        && endpoints.equals(that.endpoints)
+        && urls.equals(that.urls)
         && metadata.equals(that.metadata)
         && status == that.status;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, id, version, endpoints, metadata, status);
+    return Objects.hash(name, id, version, urls, metadata, status);
   }
 
   @Override
   public String toString() {
-    return name + "/" + id + " " + status + " " + endpoints + " " + metadata;
+    return name + "/" + id + " " + status + " " + urls + " " + metadata;
   }
 
   /** Returns {@code text} if it can be one segment of a key. */
@@ -185,7 +198,7 @@ public final class ServiceInstance {
    */
   public static final class Builder {
     private final String name;
-    private final List<URI> endpoints = new ArrayList<>();
+    private final List<String> urls = new ArrayList<>();
     private final Map<String, String> metadata = new TreeMap<>();
     private @Nullable String id;
     private String version = "";
@@ -222,7 +235,7 @@ public final class ServiceInstance {
                 + url
                 + "\"");
       }
-      endpoints.add(parsed);
+      urls.add(url);
       return this;
     }
 
