@@ -82,7 +82,13 @@ final class Claim {
     if (name.isEmpty()) {
       throw new IllegalArgumentException("the name of a lock or an election is empty");
     }
-    return name;
+    return checkText(name);
+  }
+
+  /** Throws now what would otherwise be thrown in a step, where no caller hears of it. */
+  static String checkText(String text) {
+    var unused = Bytes.utf8(text);
+    return text;
   }
 
   /** Queues a claim that waits for as long as its session lasts. */

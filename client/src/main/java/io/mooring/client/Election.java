@@ -45,7 +45,8 @@ public final class Election {
    * @param value what the leader announces, such as its address
    */
   public CompletableFuture<Hold> campaign(String value) {
-    return Claim.await(client, session, name, 1, Objects.requireNonNull(value, "value"));
+    return Claim.await(
+        client, session, name, 1, Claim.checkText(Objects.requireNonNull(value, "value")));
   }
 
   /**

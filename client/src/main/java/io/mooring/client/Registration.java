@@ -34,14 +34,16 @@ public final class Registration implements AutoCloseable {
    * OUTCOME_UNKNOWN}, and the client goes on trying. After any other failure the instance stays as
    * it was.
    *
-   * @throws IllegalArgumentException if the name or the id differs
+   * @throws IllegalArgumentException if the name or the id differs, or a text has an unpaired
+   *     surrogate
    */
   public CompletableFuture<Void> update(ServiceInstance instance) {
     if (!instance.name().equals(name) || !instance.id().equals(id)) {
       throw new IllegalArgumentException(
           "the registration of " + name + "/" + id + " cannot be updated to " + instance);
     }
-    return change(old -> instance);
+    ServiceInstance checked = RegistryFormat.checkStorable(instance);
+    return change(old -> checked);
   }
 
   /** Changes the status alone, as {@link #update} does. An operator's drain overrides it. */

@@ -41,9 +41,12 @@ public final class Registry {
    * <p>The future completes when the instance is stored. If it fails or is cancelled, the instance
    * is withdrawn. It fails with {@code ALREADY_EXISTS} if this client has an open registration with
    * the same name and id.
+   *
+   * @throws IllegalArgumentException if a text of the instance has an unpaired surrogate
    */
   public CompletableFuture<Registration> register(ServiceInstance instance) {
-    return registrar.register(Objects.requireNonNull(instance, "instance"));
+    return registrar.register(
+        RegistryFormat.checkStorable(Objects.requireNonNull(instance, "instance")));
   }
 
   /** Starts to follow the instances of a service that are up. The service need not exist yet. */

@@ -270,6 +270,8 @@ abstract class LockCases {
   void badArgumentsAreRefusedAtOnce() {
     assertThatIllegalArgumentException().isThrownBy(() -> client.lock(""));
     assertThatIllegalArgumentException().isThrownBy(() -> client.election(""));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.lock("half \ud800"));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.election(name).campaign("\ud800"));
     assertThatIllegalArgumentException().isThrownBy(() -> client.semaphore(name, 0));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> client.lock(name).tryAcquire(Duration.ofSeconds(-1)));

@@ -207,6 +207,9 @@ abstract class RegistryCases {
     assertFails(registry.register(instance("a")), Reason.ALREADY_EXISTS);
     assertThatIllegalArgumentException().isThrownBy(() -> registration.update(instance("b")));
     assertThatIllegalArgumentException().isThrownBy(() -> registry.discover("a/b"));
+    ServiceInstance cut = instance("a").toBuilder().metadata("x", "half \ud800").build();
+    assertThatIllegalArgumentException().isThrownBy(() -> registration.update(cut));
+    assertThatIllegalArgumentException().isThrownBy(() -> registry.register(cut));
     ServiceInstance huge = instance("a").toBuilder().metadata("x", "x".repeat(1_700_000)).build();
     assertFails(registration.update(huge), Reason.INVALID_REQUEST);
     get(client.delete("/services/" + name + "/a"));
