@@ -170,9 +170,13 @@ final class Members {
     }
     long nowNs = System.nanoTime();
     boolean inRound = settings.failFast && connection == null;
+    // The endpoint in use may be a load balancer, where a new connection reaches another member.
+    boolean lastResort =
+        !settings.failFast
+            && members.stream().allMatch(it -> it == connected || it.lastFailure != null);
     Member next =
         members.stream()
-            .filter(member -> !member.dialing && member != connected)
+            .filter(member -> !member.dialing && (member != connected || lastResort))
             .filter(member -> !(inRound && member.triedInRound))
             .min(Comparator.comparingLong(member -> member.dueNs - nowNs))
             .orElse(null);

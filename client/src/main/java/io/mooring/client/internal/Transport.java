@@ -491,7 +491,7 @@ public final class Transport {
   /** The list is read linearizably, so it also finds a member that no longer applies entries. */
   private void syncMembers() {
     cancelSync.run();
-    if (!settings.discoverMembers || members.connection() == null) {
+    if (members.connection() == null) {
       return;
     }
     cancelSync = loop.schedule(settings.memberSyncNs, this::syncMembers);
@@ -501,7 +501,7 @@ public final class Transport {
         send(call)
             .thenAccept(
                 list -> {
-                  if (call.answeredBy != null) {
+                  if (settings.discoverMembers && call.answeredBy != null) {
                     members.update(list, call.answeredBy);
                   }
                 });
@@ -518,7 +518,12 @@ public final class Transport {
       stats.connections.increment();
       dispatchWaiting();
       List.copyOf(operations).forEach(operation -> operation.onConnected(connection));
-      syncMembers();
+      if (settings.discoverMembers) {
+        syncMembers();
+      } else if (!settings.failFast) {
+        cancelSync.run();
+        cancelSync = loop.schedule(settings.memberSyncNs, Transport.this::syncMembers);
+      }
     }
 
     @Override

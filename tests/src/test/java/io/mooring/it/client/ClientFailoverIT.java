@@ -32,12 +32,16 @@ import io.mooring.testing.Tools;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringExtension;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.NetClient;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -170,6 +174,68 @@ class ClientFailoverIT {
 
       assertThat(recorder.await(1)).containsExactly("/w=1");
       assertThat(client.blocking().get("/w")).isPresent();
+    }
+  }
+
+  @Test
+  void leavesAMemberThatIsCutOffBehindALoadBalancer() {
+    ClusterMember first = cluster.followers().get(0);
+    AtomicReference<URI> backend = new AtomicReference<>(first.clientUrl());
+    Vertx vertx = Vertx.vertx();
+    try (MooringClient client =
+        MooringClient.builder()
+            .endpoints("127.0.0.1:" + balance(vertx, backend))
+            .discoverMembers(false)
+            .timeout(Clients.LIMIT)
+            .build()) {
+      await(client.get("/a"));
+      backend.set(cluster.leader().clientUrl());
+      cluster.partition(first);
+
+      assertThat(client.blocking().get("/a")).isEmpty();
+    } finally {
+      vertx.close().await();
+    }
+  }
+
+  /** Returns a port whose new connections go to the backend of that moment. */
+  private static int balance(Vertx vertx, AtomicReference<URI> backend) {
+    NetClient dialer = vertx.createNetClient();
+    return vertx
+        .createNetServer()
+        .connectHandler(
+            front -> {
+              front.pause();
+              dialer
+                  .connect(backend.get().getPort(), backend.get().getHost())
+                  .onSuccess(
+                      back -> {
+                        front.pipeTo(back);
+                        back.pipeTo(front);
+                      });
+            })
+        .listen(0, "127.0.0.1")
+        .await()
+        .actualPort();
+  }
+
+  @Test
+  void aWatchLeavesAMemberThatLagsEvenWithoutDiscovery() {
+    ClusterMember first = cluster.followers().get(0);
+    ClientBuilder builder =
+        atFollower().discoverMembers(false).failoverTimeout(Duration.ofSeconds(1));
+    Internals.settings(builder).memberSyncNs = Duration.ofMillis(200).toNanos();
+    Recorder recorder = new Recorder();
+    try (MooringClient client = builder.build();
+        MooringClient other = atLeader()) {
+      await(client.watch(Watch.key("/w"), recorder).ready());
+      first.slowDisk(Clients.LIMIT.multipliedBy(2));
+      await(other.put("/w", "1"));
+      await(other.put("/w", "2"));
+
+      assertThat(recorder.await(2)).containsExactly("/w=1", "/w=2");
+    } finally {
+      first.restoreDisk();
     }
   }
 
