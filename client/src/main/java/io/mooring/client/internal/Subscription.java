@@ -41,6 +41,12 @@ public final class Subscription {
   /** How many progress requests the stream had sent when the member confirmed the watch. */
   long createdAtProgress;
 
+  /** The revision of the member at that moment. */
+  long createdAtRevision;
+
+  /** Whether it wants events: not while it lists, lags or backs off. */
+  boolean attached;
+
   boolean deniedBefore;
 
   private final Watches watches;
@@ -211,7 +217,7 @@ public final class Subscription {
             .send(Call.of(Rpc.RANGE, any))
             .whenComplete(
                 (read, error) -> {
-                  if (ended || id != askedFor || !watches.isAttached(this)) {
+                  if (ended || id != askedFor || !attached) {
                     return;
                   }
                   if (error == null && read.getHeader().getRevision() < existed) {
@@ -351,7 +357,7 @@ public final class Subscription {
   /** Reads the range, and delivers how it differs from what the listener knows. */
   void list() {
     RangeRequest range = RangeRequest.newBuilder().setKey(key).setRangeEnd(end).build();
-    listPage(new Pager(transport, range, true), new HashMap<>(), new ArrayList<>());
+    listPage(new Pager(transport, range, true), new HashMap<>(2), new ArrayList<>());
   }
 
   private void listPage(Pager pager, Map<ByteString, Long> found, List<Event> changes) {

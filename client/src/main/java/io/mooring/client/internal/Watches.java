@@ -10,12 +10,11 @@ import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
+import io.netty.util.collection.LongObjectHashMap;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,15 +33,15 @@ public final class Watches {
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
   private static final int MAX_LISTINGS = 32;
 
+  /** Unanswered requests to create. After a reconnect, thousands at once would fill the heap. */
+  private static final int MAX_CREATING = 256;
+
   final Transport transport;
 
   /** What waits for all listeners. */
   final AtomicLong bufferedBytes = new AtomicLong();
 
   private final Set<Subscription> all = new LinkedHashSet<>();
-
-  /** The watches that want events: all but those that list, lag or back off. */
-  private final Set<Subscription> attached = new LinkedHashSet<>();
 
   private final Queue<Subscription> toList = new ArrayDeque<>();
   private int listings;
@@ -57,6 +56,9 @@ public final class Watches {
     transport.onClose(
         () -> {
           closed = true;
+          if (channel != null) {
+            channel.close(); // instead of a request to cancel each watch
+          }
           List.copyOf(all).forEach(watch -> watch.fail(Transport.closedError()));
           return CompletableFuture.completedFuture(null);
         });
@@ -101,7 +103,8 @@ public final class Watches {
   }
 
   void attach(Subscription watch) {
-    if (attached.add(watch)) {
+    if (!watch.attached) {
+      watch.attached = true;
       if (channel != null) {
         channel.create(watch);
       } else if (!backingOff) {
@@ -110,12 +113,13 @@ public final class Watches {
     }
   }
 
-  boolean isAttached(Subscription watch) {
-    return attached.contains(watch);
+  private List<Subscription> attached() {
+    return all.stream().filter(watch -> watch.attached).toList();
   }
 
   void detach(Subscription watch) {
-    if (attached.remove(watch) && channel != null) {
+    watch.attached = false;
+    if (channel != null) {
       channel.cancel(watch);
     }
   }
@@ -148,7 +152,7 @@ public final class Watches {
 
   private void open() {
     backingOff = false;
-    if (channel == null && !attached.isEmpty()) {
+    if (channel == null && all.stream().anyMatch(watch -> watch.attached)) {
       Channel opened = new Channel();
       channel = opened;
       transport.submit(opened.stream);
@@ -174,7 +178,8 @@ public final class Watches {
   /** One stream, with the ids that it has given to watches. */
   private final class Channel implements Stream.Observer<WatchResponse> {
     final Stream<WatchRequest, WatchResponse> stream = new Stream<>(Rpc.WATCH, null, this);
-    final Map<Long, Subscription> byId = new HashMap<>();
+    final LongObjectHashMap<Subscription> byId = new LongObjectHashMap<>();
+    final Queue<Subscription> toCreate = new ArrayDeque<>();
 
     /** A refusal names no id, but comes in the order of the requests. */
     final Queue<Long> creating = new ArrayDeque<>();
@@ -193,21 +198,38 @@ public final class Watches {
 
     void onOpen() {
       opened = true;
-      attached.forEach(this::create);
+      attached().forEach(this::create);
     }
 
     void create(Subscription watch) {
       if (opened) {
+        toCreate.add(watch);
+        sendCreates();
+      }
+    }
+
+    private void sendCreates() {
+      while (creating.size() < MAX_CREATING && !toCreate.isEmpty()) {
+        Subscription watch = toCreate.remove();
+        if (!watch.attached || has(watch)) {
+          continue; // it was detached while it waited, and perhaps queued again
+        }
         watch.id = ++lastId;
         watch.createdAtProgress = Long.MAX_VALUE;
+        watch.createdAtRevision = Long.MAX_VALUE;
         byId.put(watch.id, watch);
         creating.add(watch.id);
         stream.sendNow(WatchRequest.newBuilder().setCreateRequest(watch.createRequest()).build());
       }
     }
 
+    private boolean has(Subscription watch) {
+      return watch.equals(byId.get(watch.id));
+    }
+
     void cancel(Subscription watch) {
-      if (byId.remove(watch.id, watch)) {
+      if (has(watch)) {
+        byId.remove(watch.id);
         stream.sendNow(
             WatchRequest.newBuilder()
                 .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watch.id))
@@ -228,7 +250,9 @@ public final class Watches {
         askVersion();
       }
       if (response.getCreated()) {
-        onCreated(byId.get(creating.poll()), response);
+        Long id = creating.poll();
+        sendCreates();
+        onCreated(id == null ? null : byId.get(id), response);
         return;
       }
       Subscription watch = byId.get(response.getWatchId());
@@ -248,6 +272,7 @@ public final class Watches {
         failures = 0;
         lastError = null;
         watch.createdAtProgress = progressRequests;
+        watch.createdAtRevision = response.getHeader().getRevision();
         watch.onCreated(response.getHeader());
       }
     }
@@ -282,12 +307,14 @@ public final class Watches {
 
     /**
      * The n-th answer belongs to the n-th request or a later one, since a member drops those that
-     * it cannot answer. So it covers the watches that existed before the n-th request.
+     * it cannot answer. So it covers the watches that existed before the n-th request. That count
+     * falls behind with each dropped request, but an answer also covers the watches that were
+     * created at an earlier revision.
      */
     private void onProgress(long revision) {
       progressAnswers++;
       for (Subscription watch : byId.values()) {
-        if (watch.createdAtProgress < progressAnswers) {
+        if (watch.createdAtProgress < progressAnswers || watch.createdAtRevision < revision) {
           watch.onProgress(revision);
         }
       }
@@ -350,7 +377,7 @@ public final class Watches {
           || newToken) {
         reopenLater();
       } else {
-        List.copyOf(attached).forEach(watch -> watch.fail(error));
+        attached().forEach(watch -> watch.fail(error));
       }
     }
   }

@@ -43,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -303,6 +304,23 @@ class ClientFailoverIT {
   }
 
   @Test
+  void manyWatchesResumeAfterALostConnection() {
+    Recorder recorder = new Recorder();
+    try (MooringClient client = atFollower().build()) {
+      List<Watcher> watchers =
+          Stream.generate(() -> client.watch(Watch.key("/w"), recorder)).limit(1000).toList();
+      watchers.subList(300, 700).forEach(Watcher::close);
+      await(watchers.get(999).ready());
+      cluster.dropConnections();
+
+      await(client.executeOnce(Put.of("/w", "1")));
+      recorder.await(600);
+      await(client.executeOnce(Put.of("/w", "2")));
+      assertThat(recorder.await(1200)).hasSize(1200).filteredOn("/w=1"::equals).hasSize(600);
+    }
+  }
+
+  @Test
   void aQuietWatchKeepsAheadOfCompactions() {
     ClientBuilder builder = atFollower();
     Internals.settings(builder).watchProgressNs = Duration.ofMillis(20).toNanos();
@@ -319,6 +337,40 @@ class ClientFailoverIT {
       await(client.executeOnce(Put.of("/quiet", "1")));
       assertThat(recorder.await(1)).containsExactly("/quiet=1");
     }
+  }
+
+  @Test
+  void droppedProgressRequestsDoNotHoldBackLaterWatches() {
+    ClientBuilder builder = atFollower();
+    Internals.settings(builder).watchProgressNs = Duration.ofMillis(20).toNanos();
+    ClientBuilder clockBuilder = atFollower();
+    Internals.settings(clockBuilder).watchProgressNs = Duration.ofMillis(20).toNanos();
+    try (MooringClient client = builder.build();
+        MooringClient clock = clockBuilder.build()) {
+      // A member answers no request on a stream with a watch that starts in the future.
+      Watcher future = client.watch(Watch.key("/f").fromRevision(1_000_000), update -> {});
+      Watcher ticking = clock.watch(Watch.key("/quiet"), update -> {});
+      await(future.ready());
+      await(ticking.ready());
+      for (int i = 0; i < 50; i++) {
+        tick(clock, ticking);
+      }
+      Watcher later = client.watch(Watch.key("/quiet"), update -> {});
+      await(later.ready());
+      future.close();
+
+      long before = later.revision();
+      for (int i = 0; i < 25 && later.revision() == before; i++) {
+        tick(clock, ticking);
+      }
+      assertThat(later.revision()).isGreaterThan(before);
+    }
+  }
+
+  /** Writes a key, and waits for the next answer to a progress request. */
+  private static void tick(MooringClient client, Watcher quiet) {
+    long revision = await(client.put("/busy", "")).revision();
+    until(() -> quiet.revision() >= revision);
   }
 
   @Test
