@@ -24,7 +24,7 @@ class MutantTest {
     }
   }
 
-  /** A change of the program that displaces a bug shows here, and not only with {@code -Pfaults}. */
+  /** A change of the program that displaces a bug shows here, not only with {@code -Pfaults}. */
   @ParameterizedTest
   @EnumSource(Mutant.class)
   void everyBugFitsTheSource(Mutant mutant) throws IOException {
