@@ -50,6 +50,7 @@ final class ImportRules {
       service
       auth   backup   background   watch
       config   read
+      registry
       lease   snapshot
 
       # replicating

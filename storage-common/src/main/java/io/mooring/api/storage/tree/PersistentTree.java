@@ -1,6 +1,7 @@
 package io.mooring.api.storage.tree;
 
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +74,15 @@ public final class PersistentTree<V> implements TreeReader<V> {
   /** The number of keys below a key, in O(log n). */
   public long rank(byte[] key) {
     return Search.rank(root, key);
+  }
+
+  /**
+   * The value of the key with a {@link #rank}, in O(log n).
+   *
+   * @throws IndexOutOfBoundsException unless the rank is at least 0 and below the size
+   */
+  public V valueAt(long rank) {
+    return Search.valueAt(root, Objects.checkIndex(rank, size()));
   }
 
   @Override

@@ -77,6 +77,19 @@ final class Search {
     return below + node.lowerBound(key);
   }
 
+  static <V> V valueAt(TreeNode root, long rank) {
+    long skip = rank;
+    TreeNode node = root;
+    while (node instanceof Branch branch) {
+      int at = 0;
+      while (skip >= branch.child(at).size()) {
+        skip -= branch.child(at++).size();
+      }
+      node = branch.child(at);
+    }
+    return value((Leaf) node, (int) skip);
+  }
+
   static long count(TreeNode root, byte[] from, byte @Nullable [] to) {
     long end = to == null ? root.size() : rank(root, to);
     return Math.max(0, end - rank(root, from));

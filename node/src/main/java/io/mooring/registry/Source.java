@@ -1,0 +1,29 @@
+package io.mooring.registry;
+
+import java.util.List;
+
+/** A prefix that the catalogue follows, and the layout of the keys under it. */
+public record Source(Layout layout, String prefix) {
+
+  /** The instances of the Java client that are up. Dubbo's applications register here too. */
+  public static final Source SERVING = new Source(Layout.MOORING, "/services/");
+
+  /** The instances of the Java client that are not up. */
+  public static final Source STANDBY = new Source(Layout.MOORING, "/mooring/registry/standby/");
+
+  /** The operators' control keys, which are no instances. */
+  public static final Source CONTROL = new Source(Layout.MOORING, Control.PREFIX);
+
+  /** What is followed without any setting. */
+  public static final List<Source> DEFAULTS =
+      List.of(
+          SERVING,
+          STANDBY,
+          CONTROL,
+          new Source(Layout.KRATOS, "/microservices/"),
+          new Source(Layout.GO_MICRO, "/micro/registry/"),
+          new Source(Layout.KITEX, "kitex/registry-etcd/"),
+          new Source(Layout.HERTZ, "hertz/registry-etcd/"),
+          new Source(Layout.DUBBO, "/dubbo/"),
+          new Source(Layout.SKYDNS, "/skydns/"));
+}
