@@ -8,6 +8,13 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.StringValue;
+import io.vertx.grpc.client.InvalidStatusException;
+import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.grpc.common.ServiceMethod;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
@@ -48,21 +55,42 @@ final class PeerCalls {
    * @return fails when the member cannot be reached or does not respond in time
    */
   Future<LeaderAnswer> ask(long memberId, List<URI> urls, LeaderAsk ask, long timeoutNs) {
+    LeaderAsk greeted = ask.toBuilder().setGreeting(self.greeting(memberId)).build();
+    return call(memberId, urls, PeerGrpc.askClient(), greeted, null, timeoutNs);
+  }
+
+  /** Sends a question of the console to a member, as {@link #ask} sends a request. */
+  Future<String> inquire(long memberId, List<URI> urls, String question, long timeoutNs) {
+    String greeting = Base64.getEncoder().encodeToString(self.greeting(memberId).toByteArray());
+    return call(
+            memberId, urls, PeerGrpc.inquireClient(), StringValue.of(question), greeting, timeoutNs)
+        .map(StringValue::getValue)
+        .recover(
+            cause ->
+                Future.failedFuture(
+                    cause instanceof InvalidStatusException invalid
+                            && invalid.actualStatus() == GrpcStatus.UNIMPLEMENTED
+                        ? new UnsupportedOperationException("the member takes no inquiries")
+                        : cause));
+  }
+
+  private <Q extends MessageLite, A> Future<A> call(
+      long memberId,
+      List<URI> urls,
+      ServiceMethod<A, Q> method,
+      Q message,
+      @Nullable String greeting,
+      long timeoutNs) {
     if (callCount == MAX_CALLS) {
       return Future.failedFuture(
           new PeerUnavailableException(MAX_CALLS + " requests to other members are in flight"));
     }
     callCount++;
-    Promise<LeaderAnswer> answer = loop.promise();
-    Call call =
-        new Call(
-            memberId,
-            urls,
-            ask.toBuilder().setGreeting(self.greeting(memberId)).build(),
-            loop.nowNs() + timeoutNs,
-            answer);
+    Promise<A> answer = loop.promise();
+    Call<Q, A> call =
+        new Call<>(memberId, urls, method, message, greeting, loop.nowNs() + timeoutNs, answer);
     Loop.Timer timeout = loop.timer(timeoutNs, () -> timedOut(call));
-    Future<LeaderAnswer> ended =
+    Future<A> ended =
         answer
             .future()
             .onComplete(
@@ -74,14 +102,18 @@ final class PeerCalls {
     return ended;
   }
 
-  private void timedOut(Call call) {
+  private void timedOut(Call<?, ?> call) {
     call.answer.tryFail(new PeerUnavailableException("no answer in time"));
     call.urls.forEach(client::closeIfSilent);
   }
 
-  /** One request in flight, until its promise is complete. */
-  private record Call(
-      long memberId, List<URI> urls, LeaderAsk ask, long deadlineNs, Promise<LeaderAnswer> answer) {
+  /**
+   * One request in flight, until its promise is complete.
+   *
+   * @param greeting in base64, for the metadata; null if the message contains it
+   */
+  private record Call<Q extends MessageLite, A>(
+      long memberId, List<URI> urls, ServiceMethod<A, Q> method, Q message, @Nullable String greeting, long deadlineNs, Promise<A> answer) {
     boolean isOver() {
       return answer.future().isComplete();
     }
@@ -91,11 +123,11 @@ final class PeerCalls {
    * Tries the member's URLs in turn, beginning with the one that worked last. Only connecting is
    * tried again: a request that was sent may have taken effect.
    */
-  private void connect(Call call, int urlsLeft) {
+  private <Q extends MessageLite, A> void connect(Call<Q, A> call, int urlsLeft) {
     int first = firstUrls.getOrDefault(call.memberId, 0);
     URI url = call.urls.get(first % call.urls.size());
     client
-        .request(url, PeerGrpc.askClient())
+        .request(url, call.method)
         .onSuccess(request -> send(call, request))
         .onFailure(
             cause -> {
@@ -110,20 +142,24 @@ final class PeerCalls {
             });
   }
 
-  private void send(Call call, GrpcClientRequest<LeaderAsk, LeaderAnswer> request) {
+  @SuppressWarnings("unchecked") // the default instance of a message has the message's class
+  private <Q extends MessageLite, A> void send(Call<Q, A> call, GrpcClientRequest<Q, A> request) {
     // Rounded up: 0 would mean no deadline.
     long leftMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
     if (call.isOver() || leftMs <= 0) {
       // Canceling a call that has sent nothing would never free its stream, of which a connection
       // has 100. The member refuses an empty request, and does nothing else.
-      request.send(LeaderAsk.getDefaultInstance());
+      request.send((Q) call.message.getDefaultInstanceForType());
       return;
+    }
+    if (call.greeting != null) {
+      request.headers().set(PeerGrpc.GREETING, call.greeting);
     }
     // After a timeout the other member can stop working on the request, too.
     call.answer.future().onFailure(cause -> request.cancel());
     request
         .timeout(leftMs, TimeUnit.MILLISECONDS)
-        .send(call.ask)
+        .send(call.message)
         .compose(GrpcClientResponse::last)
         .onSuccess(call.answer::tryComplete)
         .onFailure(call.answer::tryFail);

@@ -21,6 +21,11 @@ import io.vertx.grpc.common.GrpcHeaderNames;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.server.GrpcServer;
 import io.vertx.grpc.server.GrpcServerRequest;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.StringValue;
+import io.mooring.api.internalpb.PeerGreeting;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -53,6 +58,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
                 .onSuccess(
                     asked -> PeerGrpc.respond(() -> request.response().end(requests.describe()))));
     server.callHandler(PeerGrpc.askServer(), this::ask);
+    server.callHandler(PeerGrpc.inquireServer(), this::inquire);
   }
 
   /** See {@link PeerNetwork#receiveSnapshots}. */
@@ -108,8 +114,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   }
 
   private void ask(GrpcServerRequest<LeaderAsk, LeaderAnswer> request) {
-    long timeoutNs = TimeUnit.MILLISECONDS.toNanos(request.timeout());
-    long deadlineNs = loop.nowNs() + (timeoutNs == 0 ? DEFAULT_REQUEST_TIMEOUT_NS : timeoutNs);
+    long deadlineNs = deadlineNs(request);
     request
         .last()
         .compose(
@@ -122,8 +127,37 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
         .onComplete(answer -> respond(request, answer));
   }
 
-  private static void respond(
-      GrpcServerRequest<LeaderAsk, LeaderAnswer> request, AsyncResult<LeaderAnswer> answer) {
+  private void inquire(GrpcServerRequest<StringValue, StringValue> request) {
+    long deadlineNs = deadlineNs(request);
+    PeerGreeting greeting = greetingIn(request.headers().get(PeerGrpc.GREETING));
+    request
+        .last()
+        .compose(
+            question -> {
+              PeerWelcome welcome = network.check(greeting);
+              return welcome.getRefusal() == Refusal.NONE
+                  ? requests.inquire(question.getValue(), deadlineNs)
+                  : Future.failedFuture(new PeerUnavailableException(welcome.getText()));
+            })
+        .map(StringValue::of)
+        .onComplete(answer -> respond(request, answer));
+  }
+
+  /** A greeting that is absent or malformed counts as an empty one, which is refused. */
+  private static PeerGreeting greetingIn(@Nullable String base64) {
+    try {
+      return PeerGreeting.parseFrom(Base64.getDecoder().decode(base64 == null ? "" : base64));
+    } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
+      return PeerGreeting.getDefaultInstance();
+    }
+  }
+
+  private long deadlineNs(GrpcServerRequest<?, ?> request) {
+    long timeoutNs = TimeUnit.MILLISECONDS.toNanos(request.timeout());
+    return loop.nowNs() + (timeoutNs == 0 ? DEFAULT_REQUEST_TIMEOUT_NS : timeoutNs);
+  }
+
+  private static <A> void respond(GrpcServerRequest<?, A> request, AsyncResult<A> answer) {
     PeerGrpc.respond(
         () ->
             answer.succeeded()

@@ -2,6 +2,7 @@ package io.mooring.peer;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.LeaderAnswer;
@@ -30,6 +31,9 @@ final class PeerGrpc {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerGrpc.class);
   private static final ServiceName SERVICE = ServiceName.create("internalpb", "Peers");
+
+  /** The metadata with the greeting of a call whose message has none. */
+  static final String GREETING = "greeting-bin";
 
   private PeerGrpc() {}
 
@@ -75,6 +79,16 @@ final class PeerGrpc {
   /** A request to the leader, as its server declares it. */
   static ServiceMethod<LeaderAsk, LeaderAnswer> askServer() {
     return server("Ask", LeaderAsk.parser(), LeaderAsk.getDefaultInstance());
+  }
+
+  /** A question of the console, as its client declares it. */
+  static ServiceMethod<StringValue, StringValue> inquireClient() {
+    return client("Inquire", StringValue.parser());
+  }
+
+  /** A question of the console, as its server declares it. */
+  static ServiceMethod<StringValue, StringValue> inquireServer() {
+    return server("Inquire", StringValue.parser(), StringValue.getDefaultInstance());
   }
 
   /** The stream of a snapshot, as its client declares it. */

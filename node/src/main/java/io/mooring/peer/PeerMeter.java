@@ -84,11 +84,13 @@ public final class PeerMeter {
     private final LongAdder bytes = new LongAdder();
     private final Histogram durationsNs =
         Histogram.doubling(FIRST_DURATION_BOUND_NS, DURATION_BOUNDS);
+    private volatile long bytesBeforeLatest;
 
     SnapshotMeter() {}
 
     /** Counts the start of a transfer; {@link #ended} follows. */
     void started() {
+      bytesBeforeLatest = bytes.sum();
       inFlight.incrementAndGet();
     }
 
@@ -129,6 +131,12 @@ public final class PeerMeter {
     /** Bytes of all transfers, failed ones included. */
     public long bytes() {
       return bytes.sum();
+    }
+
+    /** Bytes since the latest transfer began. */
+    public long latestBytes() {
+      long before = bytesBeforeLatest; // first, so that the difference is never negative
+      return bytes.sum() - before;
     }
 
     /** Durations of successful transfers, until the snapshot was installed. */

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -184,17 +185,30 @@ public final class PeerNetwork {
    * @return fails when the member is unknown, refuses this one, or does not respond in time
    */
   public Future<LeaderAnswer> ask(Loop caller, long memberId, LeaderAsk ask, long timeoutNs) {
-    Promise<LeaderAnswer> answer = caller.promise();
+    return call(caller, memberId, (own, urls) -> own.ask(memberId, urls, ask, timeoutNs));
+  }
+
+  /**
+   * Sends a member a question of the console, for {@link PeerRequestHandler#inquire}. Any thread.
+   *
+   * @return fails as {@link #ask} does, or with an {@link UnsupportedOperationException} if the
+   *     member's version takes no such questions
+   */
+  public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
+    return call(caller, memberId, (own, urls) -> own.inquire(memberId, urls, question, timeoutNs));
+  }
+
+  private <T> Future<T> call(
+      Loop caller, long memberId, BiFunction<PeerCalls, List<URI>, Future<T>> send) {
+    Promise<T> answer = caller.promise();
     caller.execute(
         () -> {
           List<URI> urls = callUrls(memberId);
-          Future<LeaderAnswer> asked =
+          Future<T> asked =
               urls == null || closed
                   ? Future.failedFuture(
                       new PeerUnavailableException("no address of member " + name(memberId)))
-                  : calls
-                      .computeIfAbsent(caller, this::newCalls)
-                      .ask(memberId, urls, ask, timeoutNs);
+                  : send.apply(calls.computeIfAbsent(caller, this::newCalls), urls);
           asked.onComplete(answer);
         });
     return answer.future();

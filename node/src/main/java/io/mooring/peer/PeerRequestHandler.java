@@ -20,4 +20,14 @@ public interface PeerRequestHandler {
    *     an answer
    */
   Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs);
+
+  /**
+   * Answers a question that a user of the console has put to another member.
+   *
+   * @param deadlineNs as for {@link #answer}
+   * @return the answer, completed on the peer loop; a failure ends the call without one
+   */
+  default Future<String> inquire(String question, long deadlineNs) {
+    return Future.failedFuture("this member takes no inquiries");
+  }
 }

@@ -234,6 +234,11 @@ public final class ClusterNetwork
     return new RemoteLeaderClient(network);
   }
 
+  /** See {@link PeerNetwork#inquire}. */
+  public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
+    return network.inquire(caller, memberId, question, timeoutNs);
+  }
+
   /** The traffic with each member, by its id. Any thread. */
   public Map<Long, PeerMeter> meters() {
     return network.meters();

@@ -18,6 +18,7 @@ import io.mooring.service.ClusterService;
 import io.mooring.service.Credentials;
 import io.mooring.service.MemberInfo;
 import io.vertx.core.Future;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,9 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   /** Null until this member serves. */
   private volatile @Nullable Services services;
 
+  /** Null until this member serves. Takes a question and its deadline. */
+  private volatile @Nullable BiFunction<String, Long, Future<String>> inquiries;
+
   private record Services(Consensus consensus, LeaseExpiry leases, ClusterService cluster) {}
 
   LeaderRequestHandler(Loop loop, MemberInfo member, Supplier<View> view) {
@@ -46,6 +50,19 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   /** Accepts requests to the leader from now on. Any thread. */
   public void open(Consensus consensus, LeaseExpiry leases, ClusterService cluster) {
     services = new Services(consensus, leases, cluster);
+  }
+
+  /** Accepts the questions of other members' consoles from now on. Any thread. */
+  public void openInquiries(BiFunction<String, Long, Future<String>> answers) {
+    inquiries = answers;
+  }
+
+  @Override
+  public Future<String> inquire(String question, long deadlineNs) {
+    BiFunction<String, Long, Future<String>> answers = inquiries;
+    return answers == null
+        ? Future.failedFuture("this member does not serve yet")
+        : answers.apply(question, deadlineNs);
   }
 
   @Override
