@@ -1,5 +1,7 @@
 package io.mooring.peer;
 
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.eventloop.Loop;
@@ -8,18 +10,16 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.StringValue;
 import io.vertx.grpc.client.InvalidStatusException;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.common.ServiceMethod;
-import java.util.Base64;
-import org.jspecify.annotations.Nullable;
 import java.net.URI;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Single requests to other members. They use connections of their own, so that they never wait
@@ -113,7 +113,13 @@ final class PeerCalls {
    * @param greeting in base64, for the metadata; null if the message contains it
    */
   private record Call<Q extends MessageLite, A>(
-      long memberId, List<URI> urls, ServiceMethod<A, Q> method, Q message, @Nullable String greeting, long deadlineNs, Promise<A> answer) {
+      long memberId,
+      List<URI> urls,
+      ServiceMethod<A, Q> method,
+      Q message,
+      @Nullable String greeting,
+      long deadlineNs,
+      Promise<A> answer) {
     boolean isOver() {
       return answer.future().isComplete();
     }

@@ -1,5 +1,7 @@
 package io.mooring.raft;
 
+import java.util.List;
+
 /**
  * This member's connections to the others, and how much of the log they hold. Membership changes
  * are judged by it: removing a member is refused when the rest would have no quorum. Any thread;
@@ -29,6 +31,11 @@ public interface MemberLinks {
 
   /** Highest index that a member, possibly this one, is known to have on disk. */
   long matchIndex(long memberId);
+
+  /** The latest terms whose leader this member has known, the newest first; none by default. */
+  default List<TermHistory.Term> terms() {
+    return List.of();
+  }
 
   /** Counters of reads and heartbeats; all zero by default. */
   default RaftMeter meter() {

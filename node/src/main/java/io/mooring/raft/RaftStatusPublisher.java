@@ -5,6 +5,7 @@ import io.mooring.raft.core.Raft;
 import io.mooring.raft.core.Role;
 import io.mooring.raft.core.SoftState;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
@@ -15,6 +16,7 @@ final class RaftStatusPublisher implements MemberLinks {
   private final RaftTransport transport;
   private final LongSupplier clockNs;
   private final RaftMeter meter = new RaftMeter();
+  private final TermHistory terms;
 
   private volatile RaftStatus status;
   private volatile long leaderLostNs;
@@ -26,6 +28,7 @@ final class RaftStatusPublisher implements MemberLinks {
     this.memberId = memberId;
     this.transport = transport;
     this.clockNs = clockNs;
+    this.terms = new TermHistory(clockNs);
     this.leaderLostNs = clockNs.getAsLong();
     SegmentLog log = recovery.log().opened();
     this.status =
@@ -53,6 +56,11 @@ final class RaftStatusPublisher implements MemberLinks {
   }
 
   @Override
+  public List<TermHistory.Term> terms() {
+    return terms.list();
+  }
+
+  @Override
   public long connectedNs(long other) {
     return transport.connectedNs(other);
   }
@@ -72,6 +80,9 @@ final class RaftStatusPublisher implements MemberLinks {
     boolean change = soft.leaderId() != 0 && soft.leaderId() != status.leaderId();
     if (soft.leaderId() == 0 && status.leaderId() != 0) {
       leaderLostNs = clockNs.getAsLong(); // before the status, which readers check first
+    }
+    if (soft.leaderId() != 0 && (change || soft.term() != status.term())) {
+      terms.leaderFound(soft.term(), soft.leaderId(), leaderlessNs());
     }
     status =
         new RaftStatus(

@@ -53,6 +53,21 @@ public abstract class WriteTimes {
         + " ms until applied";
   }
 
+  /** Time until the write was in the log or on its way to the leader; negative if it never was. */
+  public final long waitedNs() {
+    return waitedNs;
+  }
+
+  /** Time from then until it was committed; negative if it never was. */
+  public final long agreedNs() {
+    return agreedNs;
+  }
+
+  /** Duration of this member's last write to the log at that moment; negative without a commit. */
+  public final long loggedNs() {
+    return loggedNs;
+  }
+
   private static long ms(long ns) {
     return TimeUnit.NANOSECONDS.toMillis(ns);
   }

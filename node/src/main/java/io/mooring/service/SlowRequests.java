@@ -11,6 +11,7 @@ import io.mooring.raft.WriteTimes;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.AsyncResult;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +28,7 @@ public final class SlowRequests {
 
   private final long requestNs;
   private final long readNs;
+  private final Consumer<SlowRequest> listener;
 
   /**
    * Creates the log with its thresholds.
@@ -35,6 +37,16 @@ public final class SlowRequests {
    * @param readNs a request that takes longer to read, once it may begin, is slow too
    */
   public SlowRequests(long requestNs, long readNs) {
+    this(requestNs, readNs, request -> {});
+  }
+
+  /**
+   * Creates the log with its thresholds.
+   *
+   * @param listener gets each slow request, on the request's loop
+   */
+  public SlowRequests(long requestNs, long readNs, Consumer<SlowRequest> listener) {
+    this.listener = listener;
     this.requestNs = requestNs;
     this.readNs = readNs;
   }
@@ -43,14 +55,16 @@ public final class SlowRequests {
   void write(Command command, long tookNs, WriteTimes times, AsyncResult<Outcome> result) {
     if (tookNs > requestNs) {
       WireError refusal = result.succeeded() ? result.result().refusal() : null;
-      LOG.warn(
-          "slow {} took {} ms: {}; {} bytes{}, {}",
-          command.getBodyCase(),
-          ms(tookNs),
-          times.describe(tookNs),
-          command.getSerializedSize(),
-          keyOf(command),
-          refusal == null ? ending(result) : "refused: " + refusal.text());
+      SlowRequest slow =
+          new SlowRequest(
+              command.getBodyCase().toString(),
+              keyOf(command),
+              command.getSerializedSize(),
+              tookNs,
+              SlowRequest.Cause.ofWrite(tookNs, times),
+              times.describe(tookNs),
+              refusal == null ? ending(result) : "refused: " + refusal.text());
+      report(slow);
     }
   }
 
@@ -77,17 +91,30 @@ public final class SlowRequests {
     return tookNs > requestNs || readingNs > readNs;
   }
 
-  private static void read(
+  private void read(
       String kind, String what, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+    long waitingNs = tookNs - readingNs;
+    report(
+        new SlowRequest(
+            kind,
+            what,
+            reply.succeeded() ? reply.result().size() : 0,
+            tookNs,
+            waitingNs > readingNs ? SlowRequest.Cause.READ_INDEX : SlowRequest.Cause.READING,
+            ms(waitingNs) + " ms waiting for a current view, " + ms(readingNs) + " ms reading",
+            ending(reply)));
+  }
+
+  private void report(SlowRequest slow) {
     LOG.warn(
-        "slow {} took {} ms: {} ms waiting for a current view, {} ms reading; {} bytes{}, {}",
-        kind,
-        ms(tookNs),
-        ms(tookNs - readingNs),
-        ms(readingNs),
-        reply.succeeded() ? reply.result().size() : 0,
-        what,
-        ending(reply));
+        "slow {} took {} ms: {}; {} bytes{}, {}",
+        slow.kind(),
+        ms(slow.tookNs()),
+        slow.stages(),
+        slow.bytes(),
+        slow.subject().isEmpty() ? "" : ", " + slow.subject(),
+        slow.ending());
+    listener.accept(slow);
   }
 
   private static String ending(AsyncResult<?> result) {
@@ -105,16 +132,16 @@ public final class SlowRequests {
   }
 
   private static String operations(TxnRequest txn) {
-    String size = ", " + (txn.getSuccessCount() + txn.getFailureCount()) + " operations";
+    String size = (txn.getSuccessCount() + txn.getFailureCount()) + " operations";
     return txn.getCompareCount() == 0
         ? size
-        : size + keys(txn.getCompare(0).getKey(), ByteString.EMPTY);
+        : size + ", " + keys(txn.getCompare(0).getKey(), ByteString.EMPTY);
   }
 
   private static String keys(ByteString key, ByteString rangeEnd) {
     return rangeEnd.isEmpty()
-        ? ", key " + text(key)
-        : ", keys from " + text(key) + " to " + text(rangeEnd);
+        ? "key " + text(key)
+        : "keys from " + text(key) + " to " + text(rangeEnd);
   }
 
   private static String text(ByteString key) {

@@ -13,7 +13,9 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.read.ReaderPool;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -46,6 +48,7 @@ public final class WatchHub implements EventSink {
   private final KeyRangeTree<Watcher> synced = new KeyRangeTree<>();
   private final List<Watcher> matched = new ArrayList<>();
   private final List<WatchSession> progressRequests = new ArrayList<>();
+  private final Set<WatchSession> sessions = new HashSet<>();
   private final RecentEvents recentEvents;
   private final CatchUp catchUp;
   private final RevisionReads revisionReads;
@@ -119,7 +122,10 @@ public final class WatchHub implements EventSink {
       // view includes all earlier ones.
       skipTo(latestView.get().revision());
     }
-    return new WatchSession(this, stream, responses, limits.progressNotifyNs() + extraNs);
+    WatchSession session =
+        new WatchSession(this, stream, responses, limits.progressNotifyNs() + extraNs);
+    sessions.add(session);
+    return session;
   }
 
   @Override
@@ -400,6 +406,10 @@ public final class WatchHub implements EventSink {
     return loop;
   }
 
+  Set<WatchSession> sessions() {
+    return sessions;
+  }
+
   WatchLimits limits() {
     return limits;
   }
@@ -494,6 +504,7 @@ public final class WatchHub implements EventSink {
 
   void sessionClosed(WatchSession session) {
     streamCount.decrementAndGet();
+    sessions.remove(session);
     progressRequests.remove(session);
   }
 

@@ -245,6 +245,10 @@ public final class WatchSession {
     return watchers.size();
   }
 
+  Iterable<Watcher> watchers() {
+    return watchers.values();
+  }
+
   private void closeWatcher(Watcher watcher) {
     hub.watcherClosing(watcher);
     watcher.leaveTrees(Watcher.State.CLOSED);
