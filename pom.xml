@@ -66,8 +66,12 @@
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- The curves in the report of `mooring bench`; one file of 50 KB without dependencies. -->
+    <!-- The charts of the console and of `mooring bench`; one file of 50 KB without dependencies. -->
     <uplot.version>1.6.30</uplot.version>
+    <!-- The components of the console. Its class Assets and .ci/console-lint repeat these versions. -->
+    <lit.version>3.3.1</lit.version>
+    <lit-element.version>4.2.1</lit-element.version>
+    <lit-reactive-element.version>2.1.1</lit-reactive-element.version>
     <!-- What the adapters are compiled against; applications choose their own. -->
     <grpc.version>1.82.0</grpc.version>
     <spring-boot.version>3.5.16</spring-boot.version>
@@ -82,6 +86,7 @@
     <!-- What the relocated client is tested beside: Vert.x 4 with Netty 4.1, and protobuf 3. -->
     <vertx4.version>4.5.27</vertx4.version>
     <protobuf3.version>3.25.9</protobuf3.version>
+    <selenium.version>4.53.0</selenium.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- Build. Newer releases of several of these need Java 21 or Maven 3.9. -->
@@ -326,6 +331,51 @@
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
+      </dependency>
+      <dependency>
+        <!-- The poms of Lit have ranges of versions, and name packages that no page loads. -->
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit</artifactId>
+        <version>${lit.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit-html</artifactId>
+        <version>${lit.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit-element</artifactId>
+        <version>${lit-element.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit__reactive-element</artifactId>
+        <version>${lit-reactive-element.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>

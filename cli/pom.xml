@@ -132,12 +132,49 @@
                   </excludes>
                 </filter>
                 <filter>
-                  <!-- The report of `mooring bench` takes these two of the 17 files. -->
+                  <!-- The console and the report of `mooring bench` take these two of the 17 files. -->
                   <artifact>org.webjars.npm:uplot</artifact>
                   <includes>
                     <include>**/uPlot.iife.min.js</include>
                     <include>**/uPlot.min.css</include>
                     <include>**/LICENSE</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <!-- Of Lit, only what the console may import; see .ci/console/eslint.config.js. -->
+                  <artifact>org.webjars.npm:lit</artifact>
+                  <includes>
+                    <include>META-INF/resources/webjars/*/*/index.js</include>
+                    <include>META-INF/resources/webjars/*/*/LICENSE</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.webjars.npm:lit-element</artifact>
+                  <includes>
+                    <include>META-INF/resources/webjars/*/*/lit-element.js</include>
+                    <include>META-INF/resources/webjars/*/*/LICENSE</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.webjars.npm:lit__reactive-element</artifact>
+                  <includes>
+                    <include>META-INF/resources/webjars/*/*/reactive-element.js</include>
+                    <include>META-INF/resources/webjars/*/*/css-tag.js</include>
+                    <include>META-INF/resources/webjars/*/*/LICENSE</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.webjars.npm:lit-html</artifact>
+                  <includes>
+                    <include>META-INF/resources/webjars/*/*/lit-html.js</include>
+                    <include>META-INF/resources/webjars/*/*/is-server.js</include>
+                    <include>META-INF/resources/webjars/*/*/*directive*.js</include>
+                    <include>META-INF/resources/webjars/*/*/directives/class-map.js</include>
+                    <include>META-INF/resources/webjars/*/*/directives/keyed.js</include>
+                    <include>META-INF/resources/webjars/*/*/directives/live.js</include>
+                    <include>META-INF/resources/webjars/*/*/directives/ref.js</include>
+                    <include>META-INF/resources/webjars/*/*/directives/repeat.js</include>
+                    <include>META-INF/resources/webjars/*/*/LICENSE</include>
                   </includes>
                 </filter>
                 <filter>

@@ -278,3 +278,6 @@
 
 # serve the API as JSON below /v3/
 #enable-grpc-gateway: true
+
+# serve the console at /console/; needs the gateway
+#console: true

@@ -341,6 +341,7 @@ public final class FlagCatalogue {
     group = Group.OTHER;
     honoured("feature-gates", Kind.LIST, "", "Name=true,...; known names only, all noted");
     honoured("enable-grpc-gateway", Kind.SWITCH, "true", "serve the API as JSON below /v3/");
+    honoured("console", Kind.SWITCH, "true", "serve the console at /console/; needs the gateway");
   }
 
   /** Adds the flags that etcd itself accepts and ignores. */

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param keepalive pings between clients and the server
  * @param timing intervals of Raft and of watches
  * @param compaction automatic compaction
- * @param http the JSON gateway, and what browsers may do
+ * @param http the JSON gateway, the console, and what browsers may do
  * @param auth passwords and tokens of users
  * @param logs log output and metrics
  * @param tls certificates, and which ones of others are accepted
@@ -422,16 +422,19 @@ public record NodeConfig(
    * What is served over HTTP, and to which web pages.
    *
    * @param gateway whether the API is served as JSON
+   * @param console whether the console is served; its pages call the gateway
    * @param origins web sites whose pages may call this server, such as {@code
    *     https://console.example}; {@code *} for all
    * @param hosts host names that requests without TLS may have; {@code *} for all
    */
-  public record Http(boolean gateway, Set<String> origins, Set<String> hosts) {
+  public record Http(boolean gateway, boolean console, Set<String> origins, Set<String> hosts) {
 
     private static Http read(Settings settings) {
       Set<String> hosts = Set.copyOf(settings.get("host-whitelist").list());
+      boolean gateway = settings.get("enable-grpc-gateway").isTrue();
       return new Http(
-          settings.get("enable-grpc-gateway").isTrue(),
+          gateway,
+          settings.get("console").isTrue() && gateway,
           readOrigins(settings.get("cors")),
           hosts.isEmpty() ? Set.of("*") : hosts);
     }

@@ -5,6 +5,9 @@ import io.mooring.auth.Logins;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;
+import io.mooring.console.Assets;
+import io.mooring.console.Console;
+import io.mooring.console.Traffic;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
@@ -75,6 +78,8 @@ final class ClientApi {
   private final ServiceFactory.Administration administration;
   private final RequestBudget requests;
   private final GrpcStats grpcStats;
+  private final Traffic traffic;
+  private final Assets consoleFiles;
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
   private final List<LoopDelay> delays = new CopyOnWriteArrayList<>();
   private final AtomicInteger nextLoop = new AtomicInteger();
@@ -101,6 +106,8 @@ final class ClientApi {
     NodeConfig.Logs.Slow slow = core.config().logs().slow();
     ServiceStats serviceStats =
         new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs()));
+    this.traffic = new Traffic(serviceStats, grpcStats);
+    this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
     this.services = factory(background.leases(), memory, logins, serviceStats);
     this.administration = administration(logins);
@@ -127,7 +134,8 @@ final class ClientApi {
     GrpcRoutes routes =
         new GrpcRoutes(
             new LearnerGuard(() -> consensus.view().members().isLearner(member.memberId())));
-    EtcdRoutes.addAll(routes, services.services(hub, administration));
+    ServiceFactory.Services own = services.services(hub, administration);
+    EtcdRoutes.addAll(routes, own);
     GrpcHandler grpc =
         new GrpcHandler(
             loop,
@@ -135,16 +143,22 @@ final class ClientApi {
             routes,
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
-    return new ClientHandlers(grpc, new HttpRouter(vertx, router -> addRoutes(router, loop, grpc)));
+    return new ClientHandlers(
+        grpc, new HttpRouter(vertx, router -> addRoutes(router, loop, grpc, own)));
   }
 
-  private void addRoutes(Router router, VertxLoop loop, GrpcHandler grpc) {
+  private void addRoutes(
+      Router router, VertxLoop loop, GrpcHandler grpc, ServiceFactory.Services own) {
     NodeConfig.Http http = core.config().http();
     router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     if (http.gateway()) {
       new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }
-    pagesOf(loop, () -> true).addTo(router);
+    if (http.console()) {
+      new Console(new Console.Parts(loop, member, consensus, own, readers, traffic), consoleFiles)
+          .addTo(router);
+    }
+    pagesOf(loop, () -> true).addTo(router, http.console());
   }
 
   /** Builds the handler of the metrics URLs. */

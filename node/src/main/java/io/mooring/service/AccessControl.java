@@ -48,7 +48,7 @@ public final class AccessControl {
    * @param access what the request reads; called only while authentication is on
    * @return fails when the caller may not read that
    */
-  Future<View> local(CallContext context, Supplier<Access> access) {
+  public Future<View> local(CallContext context, Supplier<Access> access) {
     return authorize(context, consensus.view(), access);
   }
 
@@ -58,7 +58,7 @@ public final class AccessControl {
    * @param access as for {@link #local}
    * @return fails when there is no such view in time, or when the caller may not read it
    */
-  Future<View> linearizable(CallContext context, Supplier<Access> access) {
+  public Future<View> linearizable(CallContext context, Supplier<Access> access) {
     return consensus
         .linearizable(context.loop(), context.deadlineNs())
         .compose(view -> authorize(context, view, access));
@@ -71,7 +71,7 @@ public final class AccessControl {
    * @param access as for {@link #local}
    * @return the view; fails when the caller may not read that
    */
-  Future<View> authorize(CallContext context, View view, Supplier<Access> access) {
+  public Future<View> authorize(CallContext context, View view, Supplier<Access> access) {
     return view.auth().enabled()
         ? callerWith(context, view, access.get()).map(caller -> view)
         : Future.succeededFuture(view);
@@ -115,7 +115,7 @@ public final class AccessControl {
    * @return {@link Caller#ANONYMOUS} without credentials, or while authentication is off; fails if
    *     the token is not valid
    */
-  Future<Caller> authenticate(CallContext context) {
+  public Future<Caller> authenticate(CallContext context) {
     View view = consensus.view();
     AuthTable auth = view.auth();
     Credentials credentials = context.credentials();

@@ -99,8 +99,9 @@ public final class ServiceFactory {
   /** The services for keys and leases of one loop, and the parts that the others share. */
   public record Core(AccessControl access, Proposer proposer, KvService kv, LeaseService lease) {}
 
-  /** All services of one loop. */
+  /** All services of one loop, and their way to the state. */
   public record Services(
+      AccessControl access,
       KvService kv,
       WatchService watch,
       LeaseService lease,
@@ -152,6 +153,7 @@ public final class ServiceFactory {
     LocalClient client = new LocalClient(consensus, access, core.kv(), core.lease(), hub);
     KeyQueue queue = new KeyQueue(client, consensus);
     return new Services(
+        access,
         core.kv(),
         new WatchService(consensus, access, hub, memory.watchStreams(), memory.watchResponses()),
         core.lease(),

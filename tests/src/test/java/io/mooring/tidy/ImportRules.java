@@ -45,6 +45,7 @@ final class ImportRules {
       member.datadir   member.listeners   metrics
 
       # serving clients
+      console
       net.http   net.gateway
       net.grpc
       service

@@ -7,6 +7,7 @@ import io.mooring.cli.process.Program;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
+import io.mooring.console.ConsoleUrl;
 import io.mooring.member.Node;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -94,6 +95,7 @@ final class Demo implements AutoCloseable {
     services.start();
     out.println("A cluster of " + nodes.size() + ", inside this process, with a registry in use:");
     out.println();
+    ConsoleUrl.of(configs.get(0)).ifPresent(url -> out.printf("Its console: %s%n%n", url));
     out.println(cluster.command("status"));
     out.println(cluster.command("services"));
     out.println(cluster.command("watch --prefix /services/"));

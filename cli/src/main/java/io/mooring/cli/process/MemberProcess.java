@@ -4,6 +4,7 @@ import io.mooring.base.Check;
 import io.mooring.base.StartException;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
+import io.mooring.console.ConsoleUrl;
 import io.mooring.member.FatalReason;
 import io.mooring.member.Node;
 import io.mooring.member.WarmUp;
@@ -186,6 +187,7 @@ public final class MemberProcess {
     facts.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
     facts.put("clients", join(config.urls().listenClient()));
     facts.put("members", join(config.urls().listenPeer()));
+    ConsoleUrl.of(config).ifPresent(url -> facts.put("console", url));
     return facts;
   }
 

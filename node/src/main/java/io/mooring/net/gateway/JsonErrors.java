@@ -6,12 +6,12 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 
 /** Shows errors over HTTP as etcd's gateway does. */
-final class JsonErrors {
+public final class JsonErrors {
 
   private JsonErrors() {}
 
   /** Returns the HTTP status for a code. */
-  static int httpStatus(Code code) {
+  public static int httpStatus(Code code) {
     return switch (code) {
       case CANCELLED -> 499;
       case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
@@ -28,7 +28,7 @@ final class JsonErrors {
   }
 
   /** Returns an error in place of a unary reply. */
-  static Buffer ofUnary(WireError error) {
+  public static Buffer ofUnary(WireError error) {
     return status(error).toBuffer();
   }
 

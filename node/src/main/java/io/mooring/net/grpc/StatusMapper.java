@@ -48,7 +48,7 @@ public final class StatusMapper {
    *
    * @param path the path of the RPC, for the log
    */
-  static WireError errorOf(Throwable cause, String path) {
+  public static WireError errorOf(Throwable cause, String path) {
     if (cause instanceof EtcdException refusal) {
       return refusal.error();
     }

@@ -11,7 +11,6 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,7 +68,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     }
     if (request.method().equals(HttpMethod.OPTIONS)) {
       request.response().end();
-    } else if (!allowed && mayChange(request) && isFromOtherSite(request, origin)) {
+    } else if (!allowed && mayChange(request) && isFromOtherSite(request)) {
       refuseOrigin(request, String.valueOf(origin));
     } else {
       context.next();
@@ -101,13 +100,15 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     return !reads || request.getHeader(HttpHeaders.UPGRADE) != null;
   }
 
-  private static boolean isFromOtherSite(HttpServerRequest request, @Nullable String origin) {
+  /** Whether a browser says that a page of another site has made a request. */
+  public static boolean isFromOtherSite(HttpServerRequest request) {
     // Browsers send this to https and to localhost only. It is right even behind a proxy that
     // replaces the host name.
     String site = request.getHeader("Sec-Fetch-Site");
     if (site != null) {
       return !site.equals("same-origin") && !site.equals("none");
     }
+    String origin = request.getHeader(HttpHeaders.ORIGIN);
     if (origin == null) {
       return false;
     }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The router of vertx-web that carries all HTTP of a listener: on client URLs the {@link
- * BrowserGuard}, the JSON gateway and the {@link StatusPages}. gRPC calls do not come here; {@link
- * ClientVerticle} has sorted them out by their content type. One for each event loop.
+ * BrowserGuard}, the JSON gateway, the console and the {@link StatusPages}. gRPC calls do not come
+ * here; {@link ClientVerticle} has sorted them out by their content type. One for each event loop.
  */
 public final class HttpRouter implements Handler<HttpServerRequest> {
 

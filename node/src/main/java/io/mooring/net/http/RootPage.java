@@ -13,8 +13,12 @@ final class RootPage {
   private final String html;
   private final String text;
 
-  /** Creates the page of a member. */
-  RootPage(MemberInfo member) {
+  /**
+   * Creates the page of a member.
+   *
+   * @param console whether there is a console, which browsers then get in place of this page
+   */
+  RootPage(MemberInfo member, boolean console) {
     String product =
         "Mooring %s, a strongly consistent key-value store that speaks etcd's v3 API (%s)."
             .formatted(member.ownVersion(), member.etcdVersion());
@@ -36,8 +40,11 @@ final class RootPage {
           /health             whether this member can serve
           /livez, /readyz     the same as probes; ?verbose shows each check
           /metrics            figures for Prometheus
-        """
-            .formatted(product, identity);
+        %s"""
+            .formatted(
+                product,
+                identity,
+                console ? "  /console/           the console, for a browser\n" : "");
     html =
         """
         <!DOCTYPE html>

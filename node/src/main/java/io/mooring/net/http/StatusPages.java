@@ -57,9 +57,13 @@ public final class StatusPages {
     this.variables = variables;
   }
 
-  /** Adds all pages, as the client URLs have them. */
-  public void addTo(Router router) {
-    addMonitoringTo(router);
+  /**
+   * Adds all pages, as the client URLs have them.
+   *
+   * @param console whether the root page names the console
+   */
+  public void addTo(Router router, boolean console) {
+    addMonitoringTo(router, new RootPage(member, console));
     VersionPage version = new VersionPage(member);
     get(router, VersionPage.PATH, context -> respond(context, 200, JSON, version.body()));
     get(router, DEBUG_VARS, context -> respond(context, 200, JSON, variables.read().encode()));
@@ -67,7 +71,10 @@ public final class StatusPages {
 
   /** Adds the pages of the metrics URLs. Like etcd's, these have fewer. */
   public void addMonitoringTo(Router router) {
-    RootPage root = new RootPage(member);
+    addMonitoringTo(router, new RootPage(member, false));
+  }
+
+  private void addMonitoringTo(Router router, RootPage root) {
     get(router, "/", context -> rootPage(context, root));
     get(router, "/health", this::health);
     get(router, "/metrics", this::metrics);

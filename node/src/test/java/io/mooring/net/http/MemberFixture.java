@@ -163,7 +163,7 @@ public final class MemberFixture implements AutoCloseable {
             services.probes(loop, () -> true),
             accept -> Future.succeededFuture(metrics),
             variables)
-        .addTo(router);
+        .addTo(router, false);
   }
 
   /** Applies a command of the member itself, which needs no permission. It must succeed. */

@@ -1,0 +1,171 @@
+package io.mooring.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.base.Check;
+import io.mooring.eventloop.Loop;
+import io.mooring.read.ReaderPool;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.ext.web.RoutingContext;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of the console, from the class path. Each is read when it is first asked for, and then
+ * kept; all together have about 400 KB. They hold no data, so they need no login. Any thread.
+ *
+ * <p>The {@code StaticHandler} of vertx-web would unpack the files into a directory, and prefer
+ * files of the same name in the working directory.
+ */
+public final class Assets {
+
+  private static final String INDEX = "index.html";
+  private static final String OWN = "/io/mooring/console/web/";
+  private static final String WEBJARS = "/META-INF/resources/webjars/";
+
+  /** The directories below {@code vendor/}, with the versions of the root pom. */
+  private static final Map<String, String> LIBRARIES =
+      Map.of(
+          "lit", "lit/3.3.1/",
+          "lit-html", "lit-html/3.3.1/",
+          "lit-element", "lit-element/4.2.1/",
+          "reactive-element", "lit__reactive-element/2.1.1/",
+          "uplot", "uplot/1.6.30/dist/");
+
+  private static final Map<String, String> TYPES =
+      Map.of(
+          "html", "text/html; charset=utf-8",
+          "js", "text/javascript; charset=utf-8",
+          "css", "text/css; charset=utf-8",
+          "svg", "image/svg+xml");
+
+  /** Has no dot in a directory, so that no name leads out of the console's files. */
+  private static final String NAME =
+      "(?:vendor/([a-z-]{1,20})/)?((?:[a-z-]{1,30}/){0,3}[\\w-][\\w.-]{0,60}\\.(html|js|css|svg))";
+
+  /** The only inline script is the import map, which is allowed by its hash. */
+  private static final String POLICY =
+      "default-src 'none'; script-src 'self' 'sha256-%s'; style-src 'self'; img-src 'self';"
+          + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+          + " require-trusted-types-for 'script'; trusted-types lit-html";
+
+  private record Asset(Buffer content, String type, String tag, String policy) {}
+
+  private final Pattern names = Pattern.compile(NAME);
+  private final Map<String, Asset> loaded = new ConcurrentHashMap<>();
+  private final ReaderPool readers;
+
+  /**
+   * Creates the files of a member.
+   *
+   * @param readers the threads that may wait for the disk
+   */
+  public Assets(ReaderPool readers) {
+    this.readers = readers;
+  }
+
+  /**
+   * Answers the request for a file, or passes it on if there is none of that name.
+   *
+   * @param path below {@code /console/}; empty for the first page
+   */
+  void serve(RoutingContext context, Loop loop, String path) {
+    HttpMethod method = context.request().method();
+    if (!method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD)) {
+      context.response().setStatusCode(405).putHeader(HttpHeaders.ALLOW, "GET, HEAD").end();
+      return;
+    }
+    String name = path.isEmpty() ? INDEX : path;
+    Asset known = loaded.get(name);
+    Future<@Nullable Asset> found =
+        known != null
+            ? Future.succeededFuture(known)
+            : readers.submit(loop, () -> load(name), EtcdError.TOO_MANY_REQUESTS);
+    found
+        .onFailure(busy -> context.response().setStatusCode(503).end())
+        .onSuccess(
+            asset -> {
+              if (asset == null) {
+                context.next();
+              } else if (!context.response().closed()) {
+                send(context, asset);
+              }
+            });
+  }
+
+  /** Browsers ask again each time, so that they never mix the files of two releases. */
+  private static void send(RoutingContext context, Asset asset) {
+    HttpServerResponse response =
+        context
+            .response()
+            .putHeader(HttpHeaders.CACHE_CONTROL, "no-cache")
+            .putHeader(HttpHeaders.ETAG, asset.tag())
+            .putHeader("Content-Security-Policy", asset.policy())
+            .putHeader("Referrer-Policy", "same-origin");
+    if (asset.tag().equals(context.request().getHeader(HttpHeaders.IF_NONE_MATCH))) {
+      response.setStatusCode(304).end();
+    } else {
+      response.putHeader(HttpHeaders.CONTENT_TYPE, asset.type()).end(asset.content());
+    }
+  }
+
+  private @Nullable Asset load(String name) {
+    Matcher parts = names.matcher(name);
+    if (!parts.matches()) {
+      return null;
+    }
+    String library = parts.group(1);
+    if (library != null && !LIBRARIES.containsKey(library)) {
+      return null;
+    }
+    String directory = library == null ? OWN : WEBJARS + LIBRARIES.get(library);
+    try (InputStream file = Assets.class.getResourceAsStream(directory + parts.group(2))) {
+      if (file == null) {
+        return null;
+      }
+      byte[] content = file.readAllBytes();
+      Asset asset =
+          new Asset(
+              Buffer.buffer(content),
+              Check.present(TYPES.get(parts.group(3)), "a file of an unknown type"),
+              '"' + sha256(content) + '"',
+              name.equals(INDEX)
+                  ? POLICY.formatted(sha256(importMap(content)))
+                  : "default-src 'none'");
+      loaded.put(name, asset);
+      return asset;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Browsers hash the text after they have changed its line ends to line feeds. */
+  private static byte[] importMap(byte[] page) {
+    String html = new String(page, UTF_8).replace("\r\n", "\n");
+    String opening = "<script type=\"importmap\">";
+    int start = html.indexOf(opening) + opening.length();
+    return html.substring(start, html.indexOf("</script>", start)).getBytes(UTF_8);
+  }
+
+  private static String sha256(byte[] bytes) {
+    try {
+      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("SHA-256").digest(bytes));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has SHA-256", e);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package io.mooring.console;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.mooring.service.MemberInfo;
+import io.vertx.core.json.JsonObject;
+
+/**
+ * Tells a page who its user is and which member it talks to. Pages ask this every few seconds,
+ * which also shows them that the member is still there.
+ */
+final class SessionRoutes {
+
+  private final Console.Parts parts;
+
+  SessionRoutes(Console.Parts parts) {
+    this.parts = parts;
+  }
+
+  void addTo(ApiRoutes api) {
+    api.get(
+        "session",
+        Need.NOTHING,
+        call -> parts.access().authenticate(call.context()).map(this::session));
+  }
+
+  /** Without a user this says only that one is needed, as the RPC AuthStatus does. */
+  private JsonObject session(Caller caller) {
+    View view = parts.consensus().view();
+    boolean authEnabled = view.auth().enabled();
+    JsonObject session =
+        new JsonObject().put("authEnabled", authEnabled).put("user", caller.user());
+    if (authEnabled && caller.user().isEmpty()) {
+      return session;
+    }
+    MemberInfo member = parts.member();
+    String name =
+        view.members().list().stream()
+            .filter(listed -> listed.getID() == member.memberId())
+            .map(Member::getName)
+            .findFirst()
+            .orElse("");
+    return session
+        .put("root", !authEnabled || Authorizer.isRoot(view.auth(), caller))
+        .put(
+            "member",
+            new JsonObject()
+                .put("id", Long.toHexString(member.memberId()))
+                .put("name", name)
+                .put("cluster", Long.toHexString(member.clusterId()))
+                .put("version", member.ownVersion())
+                .put("learner", view.members().isLearner(member.memberId()))
+                .put("hasLeader", parts.consensus().status().leaderId() != 0));
+  }
+}
