@@ -35,7 +35,8 @@ public record SlowRequest(
     /** Reading the keys took long. */
     READING;
 
-    static Cause ofWrite(long tookNs, WriteTimes times) {
+    /** Returns the cause of a slow write. */
+    public static Cause ofWrite(long tookNs, WriteTimes times) {
       long waitedNs = times.waitedNs() < 0 ? tookNs : times.waitedNs();
       long agreedNs = times.agreedNs() < 0 ? tookNs - waitedNs : times.agreedNs();
       long appliedNs = tookNs - waitedNs - agreedNs;

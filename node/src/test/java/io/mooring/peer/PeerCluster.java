@@ -186,6 +186,11 @@ public final class PeerCluster implements AutoCloseable {
               .setRest(LeaderAnswer.Rest.newBuilder().setRemainingNs(ask.getRestOfLease().getId()))
               .build());
     }
+
+    @Override
+    public Future<String> inquire(String question, long deadlineNs) {
+      return Future.succeededFuture("about " + question);
+    }
   }
 
   Peer member(long id) {

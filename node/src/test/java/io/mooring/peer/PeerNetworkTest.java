@@ -156,6 +156,9 @@ class PeerNetworkTest {
     assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
     assertThat(failed(stranger.network.ask(stranger.loop, 2, ask, SECOND_NS))).isTrue();
     assertThat(failed(one.network.ask(one.loop, 9, ask, SECOND_NS))).isTrue();
+    assertThat(PeerCluster.await(one.network.inquire(one.loop, 2, "é", 10 * SECOND_NS)))
+        .isEqualTo("about é");
+    assertThat(failed(stranger.network.inquire(stranger.loop, 2, "é", SECOND_NS))).isTrue();
     two.stopListening();
     assertThat(failed(one.network.ask(one.loop, 2, ask, SECOND_NS))).isTrue();
   }

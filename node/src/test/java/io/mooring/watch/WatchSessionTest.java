@@ -10,6 +10,7 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -96,6 +97,38 @@ class WatchSessionTest {
     stream.take(Integer.MAX_VALUE);
     assertThat(revisions(0)).isNotEmpty().allMatch(revision -> revision > before[0]);
     assertThat(revisions(1)).contains(before[0]).containsAll(revisions(0));
+  }
+
+  @Test
+  void aStreamIsListedAsLaggingUntilItsClientHasCaughtUp() {
+    open(world.hub.limits(), 3);
+    onLoop(() -> session.create(spec(0, 0)));
+    assertThat(lagging()).isEmpty();
+    write(10);
+    LaggingStream before = lagging().get(0);
+    long revision = world.hub.revision();
+    write(5);
+    assertThat(lagging())
+        .containsExactly(
+            new LaggingStream(
+                HubWorld.ALL_KEYS, before.lagRevisions() + world.hub.revision() - revision, 1, true));
+
+    onLoop(
+        () -> {
+          stream.onWrite = () -> stream.take(1);
+          stream.take(Integer.MAX_VALUE);
+          session.drained();
+        });
+    world.sim.runUntil(() -> world.hub.syncedCount() == 1, 100_000);
+    assertThat(lagging()).isEmpty();
+    onLoop(() -> session.close());
+    assertThat(world.hub.sessions()).isEmpty();
+  }
+
+  private List<LaggingStream> lagging() {
+    List<LaggingStream> found = new ArrayList<>();
+    onLoop(() -> found.addAll(LaggingStream.of(world.hub, 10)));
+    return found;
   }
 
   private List<Long> revisions(long watchId) {
