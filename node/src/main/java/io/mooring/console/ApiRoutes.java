@@ -23,6 +23,8 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -39,7 +41,7 @@ final class ApiRoutes {
   private static final WireError OTHER_SITE =
       new TransportError(Code.PERMISSION_DENIED, "mooring: other sites may not call the console");
 
-  private record Route(Need need, Function<ApiCall, Future<JsonObject>> handler) {}
+  private record Route(Need need, BiFunction<ApiCall, HttpServerResponse, Future<?>> handler) {}
 
   private final Console.Parts parts;
   private final Map<String, Route> routes = new TreeMap<>();
@@ -55,14 +57,39 @@ final class ApiRoutes {
    * @param handler runs on the loop, and completes there; may throw an {@code EtcdException}
    */
   void get(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
-    add("GET " + path, new Route(need, handler));
+    add("GET " + path, jsonRoute(need, handler));
   }
 
   /**
    * Adds a route that changes something, or whose arguments need a body; otherwise as {@link #get}.
    */
   void post(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
-    add("POST " + path, new Route(need, handler));
+    add("POST " + path, jsonRoute(need, handler));
+  }
+
+  /**
+   * Adds a route that a browser reaches by a link, which carries no token. Its handler must have
+   * the user checked, writes the response itself, and has no deadline.
+   */
+  void download(String path, BiConsumer<ApiCall, HttpServerResponse> handler) {
+    add(
+        "GET " + path,
+        new Route(
+            Need.NOTHING,
+            (call, response) -> {
+              handler.accept(call, response);
+              return Future.succeededFuture();
+            }));
+  }
+
+  private static Route jsonRoute(Need need, Function<ApiCall, Future<JsonObject>> handler) {
+    return new Route(
+        need,
+        (call, response) ->
+            handler
+                .apply(call)
+                .map(JsonObject::toBuffer)
+                .onSuccess(body -> respond(response, 200, body)));
   }
 
   private void add(String name, Route route) {
@@ -108,10 +135,8 @@ final class ApiRoutes {
         .local(context, route.need()::access)
         .compose(view -> body(request))
         .onComplete(readOrRefused -> request.handler(null).resume())
-        .compose(body -> route.handler().apply(new ApiCall(request, body, context)))
-        .map(JsonObject::toBuffer)
+        .compose(body -> route.handler().apply(new ApiCall(request, body, context), response))
         .onComplete(done -> deadline.cancel())
-        .onSuccess(body -> respond(response, 200, body))
         .onFailure(cause -> refuse(response, StatusMapper.errorOf(cause, request.path())));
   }
 
@@ -133,7 +158,7 @@ final class ApiRoutes {
     return read.future();
   }
 
-  private static void refuse(HttpServerResponse response, WireError error) {
+  static void refuse(HttpServerResponse response, WireError error) {
     respond(response, JsonErrors.httpStatus(error.code()), JsonErrors.ofUnary(error));
   }
 

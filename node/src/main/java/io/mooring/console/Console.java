@@ -31,7 +31,8 @@ public final class Console {
       Consensus consensus,
       ServiceFactory.Services services,
       ReaderPool readers,
-      Traffic traffic) {
+      Traffic traffic,
+      ClusterParts cluster) {
 
     /** The way to the state of the member. */
     AccessControl access() {
@@ -62,6 +63,9 @@ public final class Console {
   private ApiRoutes routes() {
     ApiRoutes routes = new ApiRoutes(parts);
     new SessionRoutes(parts).addTo(routes);
+    new MemberRoutes(parts).addTo(routes);
+    new LeaderRoutes(parts).addTo(routes);
+    new BackupRoutes(parts).addTo(routes);
     return routes;
   }
 

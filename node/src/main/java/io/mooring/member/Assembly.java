@@ -125,6 +125,7 @@ final class Assembly {
     publish();
     background.serve(core.apply()::addLeaseSink);
     core.network().leaderRequests().open(core.raft(), background.leases(), api.clusterService());
+    core.network().leaderRequests().openInquiries(api::inquire);
     ClientServer clients =
         Futures.await(
             ClientServer.start(

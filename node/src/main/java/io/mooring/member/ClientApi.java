@@ -6,7 +6,11 @@ import io.mooring.backup.StoreScans;
 import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.Assets;
+import io.mooring.console.ClusterParts;
 import io.mooring.console.Console;
+import io.mooring.console.Inquiries;
+import io.mooring.console.MemberActivity;
+import io.mooring.console.MemberFigures;
 import io.mooring.console.Traffic;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
@@ -51,6 +55,7 @@ import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.mooring.watch.WatcherMemory;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerRequest;
@@ -61,6 +66,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the client URLs and the metrics URLs serve: it gives the parts of a running member to a
@@ -83,6 +89,11 @@ final class ClientApi {
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
   private final List<LoopDelay> delays = new CopyOnWriteArrayList<>();
   private final AtomicInteger nextLoop = new AtomicInteger();
+  private final MemberActivity activity = new MemberActivity(hubs);
+  private final long startedNs = System.nanoTime();
+
+  /** Null until a console needs them: that of this member, or of another. Guarded by this. */
+  private @Nullable ClusterParts clusterParts;
 
   /**
    * Prepares the services, and registers their metrics.
@@ -105,7 +116,7 @@ final class ClientApi {
     this.grpcStats = grpcStats;
     NodeConfig.Logs.Slow slow = core.config().logs().slow();
     ServiceStats serviceStats =
-        new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs()));
+        new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs(), activity::slow));
     this.traffic = new Traffic(serviceStats, grpcStats);
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
@@ -155,7 +166,9 @@ final class ClientApi {
       new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }
     if (http.console()) {
-      new Console(new Console.Parts(loop, member, consensus, own, readers, traffic), consoleFiles)
+      new Console(
+              new Console.Parts(loop, member, consensus, own, readers, traffic, clusterParts()),
+              consoleFiles)
           .addTo(router);
     }
     pagesOf(loop, () -> true).addTo(router, http.console());
@@ -179,6 +192,37 @@ final class ClientApi {
   /** Builds the service for requests that another member forwards to this one as leader. */
   ClusterService clusterService() {
     return services.clusterService(services.core(core.raftLoop()), administration);
+  }
+
+  /** Responds to a question of another member's console. On the peer loop. */
+  Future<String> inquire(String question, long deadlineNs) {
+    return clusterParts().inquiries().respond(core.loops().peer(), question, deadlineNs);
+  }
+
+  private synchronized ClusterParts clusterParts() {
+    if (clusterParts == null) {
+      ServiceFactory.Core own = services.core(core.loops().peer());
+      MemberStorage storage = core.storage();
+      clusterParts =
+          new ClusterParts(
+              new Inquiries(member.memberId(), own.access(), core.network()::inquire),
+              new MemberFigures(
+                  member,
+                  consensus,
+                  consensus.links(),
+                  core.network().meters(),
+                  new MemberFigures.Storage(
+                      administration.capacity(),
+                      core.disk()::freeBytes,
+                      storage.log().meter().fsyncNs(),
+                      storage.engineEvents().writesNs()),
+                  hubs,
+                  traffic,
+                  () -> System.nanoTime() - startedNs),
+              activity,
+              services.maintenanceService(own, administration));
+    }
+    return clusterParts;
   }
 
   private ServiceFactory factory(

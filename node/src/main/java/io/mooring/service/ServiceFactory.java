@@ -159,14 +159,7 @@ public final class ServiceFactory {
         core.lease(),
         new LockService(client, queue, proposer),
         new ElectionService(consensus, client, queue, proposer, settings.electionTimeoutNs()),
-        new MaintenanceService(
-            consensus,
-            access,
-            proposer,
-            member,
-            administration.capacity(),
-            administration.leadership(),
-            administration.scans()),
+        maintenanceService(core, administration),
         clusterService(core, administration),
         new AuthService(consensus, access, proposer, administration.passwords(), tokens),
         new HealthService());
@@ -195,6 +188,18 @@ public final class ServiceFactory {
             new LeaseClient(loop, leaderRouter, cluster.leases()),
             leases,
             new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))));
+  }
+
+  /** Creates the service Maintenance alone. */
+  public MaintenanceService maintenanceService(Core core, Administration administration) {
+    return new MaintenanceService(
+        consensus,
+        core.access(),
+        core.proposer(),
+        member,
+        administration.capacity(),
+        administration.leadership(),
+        administration.scans());
   }
 
   /** Creates the service Cluster alone. */

@@ -9,8 +9,8 @@ import io.mooring.base.Resources;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.simulated.ConfigBuilder;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -111,7 +111,10 @@ class WatchSessionTest {
     assertThat(lagging())
         .containsExactly(
             new LaggingStream(
-                HubWorld.ALL_KEYS, before.lagRevisions() + world.hub.revision() - revision, 1, true));
+                HubWorld.ALL_KEYS,
+                before.lagRevisions() + world.hub.revision() - revision,
+                1,
+                true));
 
     onLoop(
         () -> {

@@ -1,0 +1,176 @@
+package io.mooring.console;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.SnapshotRequest;
+import io.mooring.api.etcdserverpb.SnapshotResponse;
+import io.mooring.net.grpc.StatusMapper;
+import io.mooring.read.ReplyBuffer;
+import io.mooring.service.CallContext;
+import io.mooring.service.Credentials;
+import io.mooring.service.ReplyStream;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
+
+/**
+ * The download of a backup: a user with the role root gets a {@link BackupTickets ticket}, and the
+ * browser follows a link with it. The file is that of Maintenance.Snapshot, which checks the user
+ * again, and which reads no faster than the browser takes it.
+ */
+final class BackupRoutes {
+
+  private static final WireError NO_TICKET =
+      new TransportError(
+          Code.PERMISSION_DENIED,
+          "mooring: the ticket is used, expired or of another member; begin the download again");
+
+  /** The SHA-256 that follows the pages of the file, and that no message counts as remaining. */
+  private static final int DIGEST_BYTES = 32;
+
+  private final Console.Parts parts;
+  private final BackupTickets tickets;
+
+  BackupRoutes(Console.Parts parts) {
+    this.parts = parts;
+    this.tickets = parts.cluster().tickets();
+  }
+
+  void addTo(ApiRoutes api) {
+    api.post(
+        "backup/ticket",
+        Need.ROOT,
+        call ->
+            Future.succeededFuture(
+                new JsonObject()
+                    .put(
+                        "ticket",
+                        tickets.issue(call.context().credentials(), parts.loop().nowNs()))));
+    api.download("backup", this::download);
+  }
+
+  private void download(ApiCall call, HttpServerResponse response) {
+    Credentials credentials = tickets.redeem(call.required("ticket"), parts.loop().nowNs());
+    if (credentials == null) {
+      throw NO_TICKET.exception();
+    }
+    // The revision of the view that the service takes in this same turn, or a later one.
+    String name = "mooring-revision-" + parts.consensus().view().revision() + ".db";
+    parts
+        .services()
+        .maintenance()
+        .snapshot(
+            new CallContext(parts.loop(), CallContext.NO_DEADLINE, credentials, false),
+            SnapshotRequest.getDefaultInstance(),
+            new Download(response, name));
+  }
+
+  /** Writes the blobs of the messages as one response. */
+  private static final class Download implements ReplyStream {
+    private final HttpServerResponse response;
+    private final String fileName;
+    private Runnable onClose = () -> {};
+    private boolean closed;
+
+    Download(HttpServerResponse response, String fileName) {
+      this.response = response;
+      this.fileName = fileName;
+      closed = response.closed();
+      if (!closed) {
+        response.closeHandler(gone -> close()).exceptionHandler(cause -> close());
+      }
+    }
+
+    @Override
+    public void send(ReplyBuffer reply) {
+      try (reply) {
+        if (!closed) {
+          write(SnapshotResponse.parseFrom(reply.bytes().toByteArray()));
+        }
+      } catch (InvalidProtocolBufferException e) {
+        fail(e);
+      }
+    }
+
+    private void write(SnapshotResponse message) {
+      if (!response.headWritten()) {
+        // With the length a browser shows progress, and notices a download that breaks off.
+        long length = message.getBlob().size() + message.getRemainingBytes() + DIGEST_BYTES;
+        response
+            .putHeader(HttpHeaders.CONTENT_TYPE, "application/octet-stream")
+            .putHeader(HttpHeaders.CONTENT_LENGTH, Long.toString(length))
+            .putHeader(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=\"" + fileName + '"')
+            .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+      }
+      response.write(Buffer.buffer(message.getBlob().toByteArray())).onFailure(cause -> close());
+    }
+
+    @Override
+    public void end() {
+      if (!closed) {
+        response.end();
+        close();
+      }
+    }
+
+    @Override
+    public void fail(WireError error) {
+      if (closed) {
+        return;
+      }
+      if (response.headWritten()) {
+        response.reset();
+      } else {
+        ApiRoutes.refuse(response, error);
+      }
+      close();
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+      fail(StatusMapper.errorOf(cause, "the download of a backup"));
+    }
+
+    private void close() {
+      if (!closed) {
+        closed = true;
+        onClose.run();
+      }
+    }
+
+    @Override
+    public boolean full() {
+      return !closed && response.writeQueueFull();
+    }
+
+    @Override
+    public void onDrain(Runnable action) {
+      if (!closed) {
+        response.drainHandler(drained -> action.run());
+      }
+    }
+
+    @Override
+    public void onClose(Runnable action) {
+      onClose = action;
+      if (closed) {
+        action.run();
+      }
+    }
+
+    @Override
+    public boolean isClosed() {
+      return closed;
+    }
+
+    @Override
+    public void pauseRequests() {}
+
+    @Override
+    public void resumeRequests() {}
+  }
+}

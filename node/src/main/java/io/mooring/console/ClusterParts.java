@@ -1,0 +1,42 @@
+package io.mooring.console;
+
+import io.mooring.raft.MemberLinks;
+import io.mooring.service.MaintenanceService;
+
+/** What the routes about the cluster share between all loops of a member. Any thread. */
+public final class ClusterParts {
+
+  private final Inquiries inquiries;
+  private final MemberLinks links;
+  private final BackupTickets tickets = new BackupTickets();
+
+  /**
+   * Creates the parts, and gives the inquiries their topics.
+   *
+   * @param maintenance moves the leader
+   */
+  public ClusterParts(
+      Inquiries inquiries,
+      MemberFigures figures,
+      MemberActivity activity,
+      MaintenanceService maintenance) {
+    this.inquiries = inquiries;
+    this.links = figures.links();
+    figures.addTo(inquiries);
+    activity.addTo(inquiries);
+    LeaderRoutes.answer(inquiries, maintenance);
+  }
+
+  /** The way to ask any member. */
+  public Inquiries inquiries() {
+    return inquiries;
+  }
+
+  MemberLinks links() {
+    return links;
+  }
+
+  BackupTickets tickets() {
+    return tickets;
+  }
+}

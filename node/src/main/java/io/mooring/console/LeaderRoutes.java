@@ -1,0 +1,60 @@
+package io.mooring.console;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.service.MaintenanceService;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+
+/**
+ * The route that moves the leader. Only the leader serves etcd's MoveLeader, so this member passes
+ * the request on to it, with its user.
+ */
+final class LeaderRoutes {
+
+  private static final String TOPIC = "moveLeader";
+
+  private final Console.Parts parts;
+
+  LeaderRoutes(Console.Parts parts) {
+    this.parts = parts;
+  }
+
+  /** Lets the leader answer the inquiry with the service that answers the RPC. */
+  static void answer(Inquiries inquiries, MaintenanceService maintenance) {
+    inquiries.answer(
+        TOPIC,
+        Need.ROOT,
+        (context, arguments) ->
+            maintenance
+                .moveLeader(
+                    context,
+                    MoveLeaderRequest.newBuilder().setTargetID(arguments.getLong("to", 0L)).build())
+                .map(
+                    reply -> {
+                      reply.close();
+                      return new JsonObject();
+                    }));
+  }
+
+  void addTo(ApiRoutes api) {
+    api.post("leader", Need.ROOT, this::move);
+  }
+
+  private Future<JsonObject> move(ApiCall call) {
+    long to;
+    try {
+      to = Long.parseUnsignedLong(call.required("to"), 16);
+    } catch (NumberFormatException e) {
+      throw ApiCall.invalid("to must be the id of a member, in hexadecimal");
+    }
+    long leaderId = parts.consensus().status().leaderId();
+    if (leaderId == 0) {
+      throw EtcdError.NO_LEADER.exception();
+    }
+    return parts
+        .cluster()
+        .inquiries()
+        .ask(call.context(), leaderId, TOPIC, new JsonObject().put("to", to));
+  }
+}

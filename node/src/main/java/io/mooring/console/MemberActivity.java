@@ -1,0 +1,141 @@
+package io.mooring.console;
+
+import com.google.protobuf.ByteString;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.service.SlowRequest;
+import io.mooring.watch.LaggingStream;
+import io.mooring.watch.WatchHub;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * What is slow on a member: its latest slow requests, and its watch streams that lag. Both name the
+ * keys of any user, so only a user with the role root gets them. Any thread.
+ */
+public final class MemberActivity {
+
+  static final String TOPIC = "activity";
+
+  private static final int MAX_REQUESTS = 50;
+  private static final int MAX_STREAMS = 20;
+
+  /** Longer keys are cut off. */
+  private static final int MAX_KEY_BYTES = 256;
+
+  private record Seen(SlowRequest request, long atNs) {}
+
+  private final List<WatchHub> hubs;
+
+  /** Guarded by itself. */
+  private final ArrayDeque<Seen> newestFirst = new ArrayDeque<>();
+
+  /**
+   * Creates the activity of a member.
+   *
+   * @param hubs one for each client loop; hubs may be added later
+   */
+  public MemberActivity(List<WatchHub> hubs) {
+    this.hubs = hubs;
+  }
+
+  /** Keeps a slow request, in place of the oldest one. */
+  public void slow(SlowRequest request) {
+    synchronized (newestFirst) {
+      newestFirst.addFirst(new Seen(request, System.nanoTime()));
+      if (newestFirst.size() > MAX_REQUESTS) {
+        newestFirst.removeLast();
+      }
+    }
+  }
+
+  /** Answers the inquiries for the activity. */
+  void addTo(Inquiries inquiries) {
+    inquiries.answer(
+        TOPIC,
+        Need.ROOT,
+        (context, arguments) ->
+            laggingStreams(context.loop())
+                .map(
+                    streams ->
+                        new JsonObject()
+                            .put("slowRequests", slowRequests())
+                            .put("laggingStreams", streams)));
+  }
+
+  private JsonArray slowRequests() {
+    List<Seen> all;
+    synchronized (newestFirst) {
+      all = List.copyOf(newestFirst);
+    }
+    long nowNs = System.nanoTime();
+    JsonArray requests = new JsonArray();
+    for (Seen seen : all) {
+      SlowRequest request = seen.request;
+      requests.add(
+          new JsonObject()
+              .put("ageSeconds", (nowNs - seen.atNs) / 1e9)
+              .put("kind", request.kind())
+              .put("subject", request.subject())
+              .put("size", request.bytes())
+              .put("seconds", request.tookNs() / 1e9)
+              .put("cause", request.cause().name())
+              .put("stages", request.stages())
+              .put("ending", request.ending()));
+    }
+    return requests;
+  }
+
+  private Future<JsonArray> laggingStreams(Loop caller) {
+    List<Future<List<LaggingStream>>> parts =
+        hubs.stream().map(hub -> laggingStreams(caller, hub)).toList();
+    return Future.all(parts)
+        .map(
+            done ->
+                new JsonArray(
+                    parts.stream()
+                        .flatMap(part -> part.result().stream())
+                        .sorted(LaggingStream.WORST_FIRST)
+                        .limit(MAX_STREAMS)
+                        .map(MemberActivity::json)
+                        .toList()));
+  }
+
+  private static Future<List<LaggingStream>> laggingStreams(Loop caller, WatchHub hub) {
+    if (hub.watcherCount() == hub.syncedCount()) {
+      return Future.succeededFuture(List.of());
+    }
+    Promise<List<LaggingStream>> found = caller.promise();
+    hub.loop()
+        .execute(
+            () -> {
+              List<LaggingStream> streams = LaggingStream.of(hub, MAX_STREAMS);
+              caller.execute(() -> found.complete(streams));
+            });
+    return found.future();
+  }
+
+  private static JsonObject json(LaggingStream stream) {
+    KeyRange range = stream.range();
+    byte[] end = range.to();
+    boolean prefix = Arrays.equals(end, KeyRange.ofPrefix(ByteString.copyFrom(range.from())).to());
+    return new JsonObject()
+        .put("shape", range.point() ? "key" : prefix ? "prefix" : "range")
+        .put("key", shortened(range.from()))
+        .put("end", end == null ? "" : shortened(end))
+        .put("lagRevisions", stream.lagRevisions())
+        .put("watchers", stream.laggingWatchers())
+        .put("clientIsSlow", stream.clientIsSlow());
+  }
+
+  private static String shortened(byte[] key) {
+    return Base64.getEncoder()
+        .encodeToString(Arrays.copyOf(key, Math.min(key.length, MAX_KEY_BYTES)));
+  }
+}

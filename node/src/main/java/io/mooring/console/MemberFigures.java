@@ -1,0 +1,142 @@
+package io.mooring.console;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.Histogram;
+import io.mooring.machine.View;
+import io.mooring.peer.PeerMeter;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.MemberLinks;
+import io.mooring.raft.RaftStatus;
+import io.mooring.read.StoreCapacity;
+import io.mooring.read.StoreFigures;
+import io.mooring.service.MemberInfo;
+import io.mooring.watch.WatchHub;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * The figures that a member reports of itself: those of its metrics that the console shows, and no
+ * keys. Reading them blocks nothing. Any thread.
+ *
+ * @param peers the traffic with each other member
+ * @param hubs one for each client loop
+ * @param uptimeNs time since the member's start
+ */
+public record MemberFigures(
+    MemberInfo member,
+    Consensus consensus,
+    MemberLinks links,
+    Map<Long, PeerMeter> peers,
+    Storage storage,
+    List<WatchHub> hubs,
+    Traffic traffic,
+    LongSupplier uptimeNs) {
+
+  static final String TOPIC = "figures";
+
+  /**
+   * The meters of log and engine.
+   *
+   * @param diskFreeBytes {@link Long#MAX_VALUE} if the file system does not say
+   */
+  public record Storage(
+      StoreCapacity capacity,
+      LongSupplier diskFreeBytes,
+      Histogram logSyncsNs,
+      Histogram engineWritesNs) {}
+
+  /** Answers the inquiries for the figures. Like the metrics, they need no user. */
+  void addTo(Inquiries inquiries) {
+    inquiries.answer(TOPIC, Need.NOTHING, (context, arguments) -> Future.succeededFuture(read()));
+  }
+
+  private JsonObject read() {
+    RaftStatus raft = consensus.status();
+    View view = consensus.view();
+    Runtime runtime = Runtime.getRuntime();
+    JsonObject figures =
+        new JsonObject()
+            .put("version", member.ownVersion())
+            .put("uptimeSeconds", uptimeNs.getAsLong() / 1e9)
+            .put("heapUsed", runtime.totalMemory() - runtime.freeMemory())
+            .put("heapMax", runtime.maxMemory())
+            .put("term", raft.term())
+            .put("commitIndex", raft.commitIndex())
+            .put("appliedIndex", raft.appliedIndex())
+            .put("revision", view.revision())
+            .put("compactRevision", Math.max(0, view.compactRevision()))
+            .put("traffic", traffic.read());
+    putStore(figures, view);
+    putWatchers(figures);
+    putPeers(figures, view);
+    return figures;
+  }
+
+  private void putStore(JsonObject figures, View view) {
+    StoreFigures store = StoreFigures.of(view);
+    figures
+        .put("engine", member.engine())
+        .put("keys", store.keyCount())
+        .put("dataSize", StoreFigures.liveBytes(view))
+        .put("dbSize", store.allocatedBytes())
+        .put("dbSizeInUse", store.inUseBytes())
+        .put("engineHeap", store.heapBytes())
+        .put("backlogEntries", store.backlogEntries())
+        .put("backlogSize", store.backlogBytes())
+        .put("openSnapshots", store.openSnapshots())
+        .put("removedVersions", view.engine().stats().removedVersions())
+        .put("logSyncs", durations(storage.logSyncsNs))
+        .put("engineWrites", durations(storage.engineWritesNs));
+    long quota = storage.capacity.limitBytes(view);
+    if (quota != StoreCapacity.UNKNOWN) {
+      figures.put("quota", quota).put("quotaUsed", storage.capacity.usedBytes(view));
+    }
+    long free = storage.diskFreeBytes.getAsLong();
+    if (free != Long.MAX_VALUE) {
+      figures.put("diskFree", free);
+    }
+  }
+
+  private void putWatchers(JsonObject figures) {
+    int watchers = hubs.stream().mapToInt(WatchHub::watcherCount).sum();
+    int synced = hubs.stream().mapToInt(WatchHub::syncedCount).sum();
+    figures.put("watchers", watchers).put("slowWatchers", Math.max(0, watchers - synced));
+  }
+
+  private void putPeers(JsonObject figures, View view) {
+    JsonObject matches = new JsonObject();
+    JsonObject roundTrips = new JsonObject();
+    JsonArray sending = new JsonArray();
+    boolean receiving = false;
+    for (Member other : view.members().list()) {
+      String id = Long.toHexString(other.getID());
+      long match = links.matchIndex(other.getID());
+      if (match > 0) { // a new leader has 0 for each member until that has answered
+        matches.put(id, match);
+      }
+      PeerMeter peer = peers.get(other.getID());
+      if (peer == null) {
+        continue;
+      }
+      roundTrips.put(id, durations(peer.roundTripsNs()));
+      if (peer.snapshotsSent().inFlight() > 0) {
+        sending.add(new JsonObject().put("to", id).put("sent", peer.snapshotsSent().latestBytes()));
+      }
+      receiving |= peer.snapshotsReceived().inFlight() > 0;
+    }
+    figures
+        .put("matchIndexes", matches)
+        .put("roundTrips", roundTrips)
+        .put("sendingSnapshots", sending)
+        .put("receivingSnapshot", receiving);
+  }
+
+  /** The number and the sum of all durations since the start. */
+  private static JsonObject durations(Histogram ns) {
+    return new JsonObject().put("count", ns.count()).put("seconds", ns.sum() / 1e9);
+  }
+}

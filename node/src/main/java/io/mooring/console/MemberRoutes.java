@@ -1,0 +1,226 @@
+package io.mooring.console;
+
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.cluster.AlarmTable;
+import io.mooring.raft.MemberLinks;
+import io.mooring.raft.RaftStatus;
+import io.mooring.raft.TermHistory;
+import io.mooring.service.CallContext;
+import io.mooring.service.Credentials;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The routes that show all members: {@code members} with their figures, and {@code
+ * members/activity} with what is slow on them.
+ *
+ * <p>A member that is down or hangs must not hold up the page, nor be pestered. So only members
+ * that Raft is connected with are asked, each by one inquiry at a time however many pages are open,
+ * and a response waits only briefly: an answer that comes later serves the next one. Confined to
+ * one client loop.
+ */
+final class MemberRoutes {
+
+  /** How long after the start of an inquiry a response still waits for it. */
+  private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(300);
+
+  private static final long INQUIRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Figures that are older are not shown. */
+  private static final long MAX_AGE_NS = TimeUnit.SECONDS.toNanos(5);
+
+  private final Console.Parts parts;
+  private final Loop loop;
+  private final MemberLinks links;
+  private final Inquiries inquiries;
+  private final Map<Long, Source> sources = new HashMap<>();
+
+  MemberRoutes(Console.Parts parts) {
+    this.parts = parts;
+    this.loop = parts.loop();
+    this.links = parts.cluster().links();
+    this.inquiries = parts.cluster().inquiries();
+  }
+
+  void addTo(ApiRoutes api) {
+    api.get("members", Need.USER, call -> members());
+    api.get("members/activity", Need.ROOT, call -> activity(call.context()));
+  }
+
+  /** What this loop knows of the figures of one member. */
+  private final class Source {
+    private final long memberId;
+
+    /** Completes when the inquiry in flight is not worth waiting for any longer; else null. */
+    private @Nullable Promise<Void> awaited;
+
+    private @Nullable AsyncResult<JsonObject> latest;
+    private long latestNs;
+
+    Source(long memberId) {
+      this.memberId = memberId;
+    }
+
+    Future<Void> refresh() {
+      if (awaited != null) {
+        return awaited.future();
+      }
+      Promise<Void> done = loop.promise();
+      awaited = done;
+      Loop.Timer patience = loop.timer(PATIENCE_NS, done::tryComplete);
+      inquiries
+          .ask(context(Credentials.NONE), memberId, MemberFigures.TOPIC, new JsonObject())
+          .onComplete(
+              answer -> {
+                patience.cancel();
+                awaited = null;
+                latest = answer;
+                latestNs = loop.nowNs();
+                done.tryComplete();
+              });
+      return done.future();
+    }
+
+    /** Returns the member's state, and its figures if that is {@code up}. */
+    JsonObject read() {
+      if (!isConnected(memberId)) {
+        return new JsonObject().put("state", "down");
+      }
+      if (latest == null || loop.nowNs() - latestNs > MAX_AGE_NS) {
+        return new JsonObject().put("state", "silent");
+      }
+      return latest.succeeded()
+          ? latest.result().copy().put("state", "up")
+          : new JsonObject()
+              .put("state", Inquiries.isOlderRelease(latest.cause()) ? "older" : "silent");
+    }
+  }
+
+  private Future<JsonObject> members() {
+    View view = parts.consensus().view();
+    sources.keySet().removeIf(id -> view.members().get(id) == null);
+    List<Member> members = new ArrayList<>(view.members().list());
+    members.sort(Comparator.comparing(Member::getName));
+    List<Source> all =
+        members.stream().map(each -> sources.computeIfAbsent(each.getID(), Source::new)).toList();
+    return Future.all(
+            all.stream().filter(each -> isConnected(each.memberId)).map(Source::refresh).toList())
+        .map(done -> describe(view, members, all.stream().map(Source::read).toList()));
+  }
+
+  private JsonObject describe(View view, List<Member> members, List<JsonObject> rows) {
+    RaftStatus raft = parts.consensus().status();
+    JsonObject leader = new JsonObject();
+    for (int i = 0; i < rows.size(); i++) {
+      Member member = members.get(i);
+      JsonObject row = rows.get(i);
+      row.put("id", hex(member.getID()))
+          .put("name", member.getName())
+          .put("learner", member.getIsLearner())
+          .put("leader", member.getID() == raft.leaderId())
+          .put("self", member.getID() == parts.member().memberId())
+          .put("reachable", !row.getString("state").equals("down"))
+          .put("clientUrls", new JsonArray(List.copyOf(member.getClientURLsList())))
+          .put("peerUrls", new JsonArray(List.copyOf(member.getPeerURLsList())));
+      leader = member.getID() == raft.leaderId() ? row : leader;
+    }
+    for (JsonObject row : rows) {
+      putLag(row, leader, raft);
+    }
+    JsonArray alarms = new JsonArray();
+    for (AlarmMember alarm : view.alarms().list(AlarmType.NONE)) {
+      alarms.add(
+          new JsonObject()
+              .put("member", hex(alarm.getMemberID()))
+              .put("type", AlarmTable.typeName(alarm)));
+    }
+    return new JsonObject()
+        .put("clusterId", hex(parts.member().clusterId()))
+        .put("leader", raft.leaderId() == 0 ? null : hex(raft.leaderId()))
+        .put("term", raft.term())
+        .put("terms", new JsonArray(links.terms().stream().map(MemberRoutes::json).toList()))
+        .put("alarms", alarms)
+        .put("members", new JsonArray(rows));
+  }
+
+  /**
+   * Adds by how many entries a member is behind. Of one that tells nothing itself, the leader knows
+   * how much of the log it has.
+   */
+  private static void putLag(JsonObject row, JsonObject leader, RaftStatus here) {
+    if (here.leaderId() == 0) {
+      return;
+    }
+    Long applied = row.getLong("appliedIndex");
+    if (applied != null) {
+      row.put("lag", Math.max(0, leader.getLong("commitIndex", here.commitIndex()) - applied));
+      return;
+    }
+    JsonObject matches = leader.getJsonObject("matchIndexes", new JsonObject());
+    Long has = matches.getLong(row.getString("id"));
+    Long newest = matches.getLong(hex(here.leaderId()));
+    if (has != null && newest != null) {
+      row.put("lag", Math.max(0, newest - has));
+    }
+  }
+
+  private static JsonObject json(TermHistory.Term term) {
+    return new JsonObject()
+        .put("term", term.term())
+        .put("leader", hex(term.leaderId()))
+        .put("ageSeconds", term.ageNs() / 1e9)
+        .put("leaderlessSeconds", term.leaderlessNs() / 1e9);
+  }
+
+  /** Returns the activity of each member that answers, by its id. */
+  private Future<JsonObject> activity(CallContext call) {
+    JsonObject answers = new JsonObject();
+    List<Future<JsonObject>> asked = new ArrayList<>();
+    for (Member member : parts.consensus().view().members().list()) {
+      if (isConnected(member.getID())) {
+        asked.add(
+            inquiries
+                .ask(
+                    context(call.credentials()),
+                    member.getID(),
+                    MemberActivity.TOPIC,
+                    new JsonObject())
+                .andThen(
+                    answer -> {
+                      if (answer.succeeded()) {
+                        answers.put(hex(member.getID()), answer.result());
+                      }
+                    }));
+      }
+    }
+    return Future.join(asked)
+        .otherwiseEmpty()
+        .map(done -> new JsonObject().put("members", answers));
+  }
+
+  private boolean isConnected(long memberId) {
+    return memberId == parts.member().memberId() || links.connectedNs(memberId) >= 0;
+  }
+
+  private CallContext context(Credentials credentials) {
+    return new CallContext(loop, loop.nowNs() + INQUIRY_TIMEOUT_NS, credentials, false);
+  }
+
+  private static String hex(long id) {
+    return Long.toHexString(id);
+  }
+}

@@ -1,0 +1,278 @@
+package io.mooring.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.it.Release;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.ServerCluster;
+import io.mooring.testkit.ClusterMember;
+import io.mooring.testkit.MooringCluster;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The routes behind the page Cluster, called at a member other than the one that they concern. */
+@Tag("long")
+class ClusterRoutesIT {
+
+  private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
+  private static final String MEGABYTE = "v".repeat(1_000_000);
+
+  private static MooringCluster cluster;
+
+  @BeforeAll
+  static void start() {
+    MooringCluster.Builder builder =
+        MooringCluster.builder()
+            .members(3)
+            .memoryBudget(256 << 20)
+            .user("root", "p")
+            .user("ann", "p", "/ann/")
+            .flag("warning-unary-request-duration", "100ms");
+    for (int i = 0; i < ENGINES.size(); i++) {
+      builder.flag(i, "storage-engine", ENGINES.get(i));
+    }
+    cluster = builder.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void anyUserGetsTheFiguresOfAllMembersFromOne() {
+    JsonCaller ann = JsonCaller.of(cluster.member(2).clientUrl(), "ann", "p");
+    ann.put("/ann/secret", "v", 0);
+    for (int i = 0; i < ENGINES.size(); i++) {
+      ClusterMember member = cluster.member(i);
+      String engine = ENGINES.get(i);
+      await()
+          .untilAsserted(
+              () -> {
+                JsonObject row = ann.figuresOf(member.id());
+                assertThat(row.getMap())
+                    .containsEntry("state", "up")
+                    .containsEntry("name", member.name())
+                    .containsEntry("engine", engine)
+                    .containsEntry("lag", 0);
+                assertThat(row.getLong("keys")).isPositive();
+              });
+    }
+    assertThat(ann.call("GET /console/api/members").encode()).doesNotContain("secret");
+  }
+
+  @Test
+  void aMemberThatHangsIsShownSoWithTheLagThatTheLeaderKnows() {
+    ClusterMember hung = cluster.followers().get(0);
+    JsonCaller root = root(cluster.followers().get(1));
+    hung.pause();
+    try {
+      root.put("k", "v", 0);
+      await()
+          .untilAsserted(
+              () -> {
+                JsonObject row = root.figuresOf(hung.id());
+                assertThat(row.getString("state")).isIn("down", "silent");
+                assertThat(row.getLong("lag")).isPositive();
+                assertThat(row.containsKey("engine")).isFalse();
+              });
+    } finally {
+      hung.resume();
+    }
+    await().until(() -> root.figuresOf(hung.id()).getString("state").equals("up"));
+  }
+
+  @Test
+  void aFollowerMovesTheLeaderAndListsTheNewTerm() {
+    JsonCaller root = root(cluster.followers().get(0));
+    String to = Long.toHexString(cluster.followers().get(1).id());
+    assertThat(root.call("POST /console/api/leader?to=1").getString("message"))
+        .isEqualTo("etcdserver: bad leader transferee");
+    assertThat(root.call("POST /console/api/leader?to=x").getString("message"))
+        .contains("to must be the id of a member");
+    assertThat(root.call("POST /console/api/leader?to=" + to).getMap()).isEmpty();
+    await()
+        .untilAsserted(
+            () -> {
+              JsonObject members = root.call("GET /console/api/members");
+              assertThat(members.getJsonArray("terms").getJsonObject(0).getMap())
+                  .containsEntry("leader", to)
+                  .containsEntry("term", members.getValue("term"));
+            });
+  }
+
+  @Test
+  void aSlowRequestOfAnotherMemberIsListedWithItsKeyAndCause() {
+    ClusterMember leader = cluster.leader();
+    JsonCaller writer = root(leader);
+    JsonCaller root = root(cluster.followers().get(0));
+    cluster.followers().forEach(member -> member.slowDisk(Duration.ofMillis(250)));
+    try {
+      await()
+          .untilAsserted(
+              () -> {
+                writer.put("/slow/<b>", "v", 0);
+                assertThat(activity(root, leader, "slowRequests").getJsonObject(0).getMap())
+                    .containsEntry("kind", "PUT")
+                    .containsEntry("subject", "key \"/slow/<b>\"")
+                    .containsEntry("cause", "QUORUM");
+              });
+    } finally {
+      cluster.followers().forEach(ClusterMember::restoreDisk);
+    }
+  }
+
+  @Test
+  void aWatcherWhoseClientDoesNotReadIsListed() throws IOException {
+    ClusterMember member = cluster.leader();
+    JsonCaller watcher = root(member);
+    JsonCaller root = root(cluster.followers().get(0));
+    JsonObject create = JsonCaller.key("/w/").put("range_end", JsonCaller.base64("/w0"));
+    String request = new JsonObject().put("create_request", create).encode();
+    try (InputStream unread =
+        watcher.send("POST /v3/watch", request, BodyHandlers.ofInputStream()).body()) {
+      assertThat(unread.read()).isEqualTo('{');
+      await()
+          .pollInterval(Duration.ofMillis(5))
+          .untilAsserted(
+              () -> {
+                watcher.put("/w/k", MEGABYTE, 0);
+                JsonArray streams = activity(root, member, "laggingStreams");
+                assertThat(streams).hasSize(1);
+                assertThat(streams.getJsonObject(0).getMap())
+                    .containsEntry("shape", "prefix")
+                    .containsEntry("key", JsonCaller.base64("/w/"))
+                    .containsEntry("clientIsSlow", true);
+              });
+    }
+    await().until(() -> activity(root, member, "laggingStreams").isEmpty());
+  }
+
+  @Test
+  void aTicketGivesOneWholeBackupWithoutAToken() throws Exception {
+    JsonCaller root = root(cluster.member(0));
+    JsonCaller browser = new JsonCaller(root.member(), "");
+    for (int i = 0; i < 4; i++) {
+      root.put("/large/" + i, MEGABYTE, 0);
+    }
+    String link = backupLink(root);
+    HttpResponse<byte[]> reply = browser.send(link, "", BodyHandlers.ofByteArray());
+    byte[] file = reply.body();
+    assertThat(reply.headers().firstValueAsLong("Content-Length")).hasValue(file.length);
+    assertThat(file.length).isGreaterThan(4 * MEGABYTE.length());
+    assertThat(file)
+        .endsWith(
+            MessageDigest.getInstance("SHA-256").digest(Arrays.copyOf(file, file.length - 32)));
+    assertThat(browser.call(link).getString("message")).contains("the ticket is used");
+
+    // Far more than may be open at a time: one that the browser cancels is released.
+    for (int i = 0; i < 10; i++) {
+      await()
+          .until(
+              () -> {
+                HttpResponse<InputStream> begun =
+                    browser.send(backupLink(root), "", BodyHandlers.ofInputStream());
+                begun.body().close();
+                return begun.statusCode() == 200;
+              });
+    }
+  }
+
+  @Test
+  void aTicketIsWorthNoMoreThanItsUser() {
+    JsonCaller root = root(cluster.member(0));
+    root.rpc("auth/user/add", new JsonObject().put("name", "eve").put("password", "p"));
+    root.rpc("auth/user/grant", new JsonObject().put("user", "eve").put("role", "root"));
+    String link = backupLink(JsonCaller.of(root.member(), "eve", "p"));
+    root.rpc("auth/user/revoke", new JsonObject().put("name", "eve").put("role", "root"));
+    assertThat(root.call(link).getString("message")).isEqualTo("etcdserver: permission denied");
+  }
+
+  @Test
+  void aSnapshotUnderWayIsListed() {
+    try (MooringCluster slow =
+        MooringCluster.builder()
+            .members(3)
+            .flag("max-held-log-bytes", "0")
+            .flag("snapshot-send-rate-bytes", "1048576")
+            .engine("lmdb")
+            .memoryBudget(32 << 20)
+            .start()) {
+      ClusterMember behind = slow.followers().get(0);
+      JsonCaller caller = new JsonCaller(slow.followers().get(1).clientUrl(), "");
+      long leader = slow.leader().id();
+      slow.partition(behind);
+      for (int i = 0; i < 16; i++) {
+        caller.put("k" + i, MEGABYTE, 0);
+      }
+      slow.heal();
+      await()
+          .untilAsserted(
+              () -> {
+                JsonArray sending = caller.figuresOf(leader).getJsonArray("sendingSnapshots");
+                assertThat(sending).hasSize(1);
+                assertThat(sending.getJsonObject(0).getString("to"))
+                    .isEqualTo(Long.toHexString(behind.id()));
+                assertThat(sending.getJsonObject(0).getLong("sent")).isPositive();
+                assertThat(caller.figuresOf(behind.id()).getBoolean("receivingSnapshot")).isTrue();
+              });
+    }
+  }
+
+  @Test
+  void aMemberOfAReleaseWithoutAConsoleIsShownSo(@TempDir Path temp) {
+    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command(temp));
+    command.add("--storage-engine=memory");
+    List<Program> programs = List.of(Program.mooring("memory"), new Program("previous", command));
+    try (ServerCluster mixed = ServerCluster.start(temp, programs)) {
+      JsonCaller caller =
+          new JsonCaller(URI.create("http://127.0.0.1:" + mixed.clientPorts().get(0)), "");
+      long older = mixed.memberId(1);
+      await().until(() -> caller.figuresOf(older).getString("state").equals("older"));
+      if (mixed.awaitLeader() == 0) {
+        assertThat(caller.call("POST /console/api/leader?to=" + Long.toHexString(older)).getMap())
+            .isEmpty();
+      }
+      assertThat(mixed.awaitLeader()).isEqualTo(1);
+      assertThat(
+              caller
+                  .call("POST /console/api/leader?to=" + Long.toHexString(mixed.memberId(0)))
+                  .getString("message"))
+          .contains("runs an older release");
+      caller.put("k", "v", 0);
+      assertThat(mixed.output(1)).doesNotContain("Inquire", "Exception");
+    }
+  }
+
+  private static JsonCaller root(ClusterMember member) {
+    return JsonCaller.of(member.clientUrl(), "root", "p");
+  }
+
+  private static String backupLink(JsonCaller caller) {
+    return "GET /console/api/backup?ticket="
+        + caller.call("POST /console/api/backup/ticket").getString("ticket");
+  }
+
+  private static JsonArray activity(JsonCaller caller, ClusterMember member, String part) {
+    JsonObject all = caller.call("GET /console/api/members/activity").getJsonObject("members");
+    assertThat(all.getMap()).containsKey(Long.toHexString(member.id()));
+    return all.getJsonObject(Long.toHexString(member.id())).getJsonArray(part);
+  }
+}
