@@ -639,8 +639,6 @@
             <version>${javadoc-plugin.version}</version>
             <configuration>
               <skip>${unpublished}</skip>
-              <!-- On the class path: not every dependency's name is one that a module may have. -->
-              <legacyMode>true</legacyMode>
               <!-- "missing" would want a tag for each parameter; PublishedApiTest wants the comments. -->
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
