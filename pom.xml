@@ -113,14 +113,15 @@
     <maven.deploy.skip>${unpublished}</maven.deploy.skip>
     <japicmp.skip>${unpublished}</japicmp.skip>
 
-    <!-- Tests wait for much of their time. Each integration test brings processes of its own. -->
-    <unit.forks>3</unit.forks>
+    <!-- JVMs for the tests of a module. .mvn/maven.config builds two modules at a time. -->
     <test.forks>2</test.forks>
     <!-- Tests with @Tag("long") run with -Plong only, as in .ci/run; "faults" with -Pfaults. -->
     <test.excluded>long,faults</test.excluded>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+    <!-- Marks every process that a test starts; LeftBehindCheck looks for it. -->
+    <test.mark>${maven.multiModuleProjectDirectory}@${maven.build.timestamp}</test.mark>
     <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
     <rounds>1</rounds>
     <!-- How much the random tests try; the long ones say more. -->
@@ -128,6 +129,8 @@
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
+    <!-- So does the check of the formatting; `mvn spotless:apply` mends what it would find. -->
+    <spotless.check.skip>true</spotless.check.skip>
     <!-- No test lives long enough for the optimizing compiler. -->
     <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.speed>
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
@@ -477,13 +480,12 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
-            <forkCount>${unit.forks}</forkCount>
+            <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded}</excludedGroups>
             <argLine>${test.jvm.speed} ${test.jvm.opens} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
-              <!-- Marks every process that a test starts; LeftBehindCheck looks for it. -->
-              <TEST_BUILD>${maven.multiModuleProjectDirectory}@${maven.build.timestamp}</TEST_BUILD>
+              <TEST_BUILD>${test.mark}</TEST_BUILD>
             </environmentVariables>
           </configuration>
         </plugin>
@@ -497,8 +499,7 @@
             <argLine>${test.jvm.speed} ${test.jvm.opens} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
-              <!-- Marks every process that a test starts; LeftBehindCheck looks for it. -->
-              <TEST_BUILD>${maven.multiModuleProjectDirectory}@${maven.build.timestamp}</TEST_BUILD>
+              <TEST_BUILD>${test.mark}</TEST_BUILD>
             </environmentVariables>
           </configuration>
         </plugin>
@@ -732,6 +733,7 @@
       <properties>
         <test.excluded>faults</test.excluded>
         <rounds>5</rounds>
+        <spotless.check.skip>false</spotless.check.skip>
         <test.volume>-Dmooring.seeds=120 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=500 -Dfuzz.factor=12</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>

@@ -15,6 +15,11 @@
   <name>Mooring for grpc-java</name>
   <description>A name resolver for mooring:///service</description>
 
+  <properties>
+    <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
+    <test.mark>none</test.mark>
+  </properties>
+
   <dependencies>
     <dependency>
       <!-- Applications on grpc-java often have protobuf 3 and Netty 4.1. -->

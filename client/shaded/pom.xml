@@ -16,6 +16,8 @@
   <description>The Java client with private copies of Vert.x, Netty, protobuf and Jackson</description>
 
   <properties>
+    <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
+    <test.mark>none</test.mark>
     <!-- The client's own comparison covers these classes, and has its optional libraries. -->
     <japicmp.skip>true</japicmp.skip>
   </properties>

@@ -15,6 +15,11 @@
   <name>Mooring for Spring Boot</name>
   <description>Registers a Spring Boot 3.5 or 4 application, and feeds DiscoveryClient and the load balancer</description>
 
+  <properties>
+    <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
+    <test.mark>none</test.mark>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -16,6 +16,8 @@
   <description>An address resolver for Vert.x's HTTP and gRPC clients, and a cluster manager</description>
 
   <properties>
+    <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
+    <test.mark>none</test.mark>
     <!-- Vert.x's own tests are on JUnit 4, which has no tags; -Plong includes them. -->
     <suite.excluded>**/suite/**</suite.excluded>
   </properties>

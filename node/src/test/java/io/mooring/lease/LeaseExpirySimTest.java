@@ -366,7 +366,7 @@ class LeaseExpirySimTest {
   @ValueSource(booleans = {false, true})
   @Covers({"P17", "P18", "L4", "L9"})
   void leasesExpireWhileLeadersChangeOften(boolean crashing) {
-    for (long seed = 1; seed <= (crashing ? Volume.of(1, 2) : 10); seed++) {
+    for (long seed = 1; seed <= Volume.of(1, crashing ? 2 : 10); seed++) {
       LeaseWorld world = new LeaseWorld(seed, directory.resolve("flap-" + crashing + "-" + seed));
       Random random = new Random(seed);
       world.member(LeaseWorld.timing());

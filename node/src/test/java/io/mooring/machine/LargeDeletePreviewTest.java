@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Covers({"O10", "P25", "L1"})
 class LargeDeletePreviewTest {
 
-  private static final int COMMANDS = 2_500;
+  private static final int COMMANDS = Volume.of(600, 2_500);
   private static final byte[] FIRST_KEY = {0};
 
   @TempDir Path directory;
@@ -83,7 +83,7 @@ class LargeDeletePreviewTest {
         assertThat(real.machine.stateHash()).isEqualTo(plain.machine.stateHash());
       }
     }
-    assertThat(previews).isGreaterThan(10);
+    assertThat(previews).isGreaterThan(Volume.of(2, 10));
   }
 
   private static List<DeleteTarget> large(Command command, Machine machine, MvccEngine engine) {

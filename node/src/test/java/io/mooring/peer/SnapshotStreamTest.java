@@ -44,6 +44,7 @@ class SnapshotStreamTest {
 
   /** After a power cut of the leader, the next leader must be able to send a snapshot. */
   @Test
+  @Tag("long")
   void theSnapshotOfAVanishedSenderIsAbandoned() {
     StuckSink sink = receive(0);
     FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.url());
@@ -92,6 +93,7 @@ class SnapshotStreamTest {
 
   /** The receiver answers pings, so only the lack of progress shows that its disk is stuck. */
   @Test
+  @Tag("long")
   void theSenderGivesUpAfterATimeWithoutProgress() {
     StuckSink sink = receive(0);
     connect(one, two.url());
@@ -174,6 +176,7 @@ class SnapshotStreamTest {
   }
 
   @Test
+  @Tag("long")
   void theSenderGivesUpWhenItCannotResume() {
     StuckSink sink = receive(0);
     sink.loadedChunks = 2 * ChunkWindow.MAX_CHUNKS;

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -246,6 +247,7 @@ class WatchServiceTest {
 
   @Test
   @Covers("O1")
+  @Tag("long")
   void allStreamsTogetherHaveALimit() {
     long total = 1 << 20;
     WatchService service =

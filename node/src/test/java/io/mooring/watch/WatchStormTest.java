@@ -144,6 +144,7 @@ class WatchStormTest {
   /** Some clients create all their watchers on one stream, most of them for different keys. */
   @Test
   @Timeout(60) // takes seconds; an algorithm with quadratic cost would take much longer
+  @Tag("long")
   void aHundredThousandWatchersOfOneStream() {
     HubWorld world = world();
     world.compacts = false;

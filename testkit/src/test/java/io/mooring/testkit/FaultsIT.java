@@ -198,6 +198,7 @@ class FaultsIT {
   }
 
   @Test
+  @Tag("long")
   void oneFullDiskStopsPutsOnAllMembers(MooringCluster cluster) {
     try (Jetcd client = new Jetcd(cluster.member(0))) {
       client.put("key", "1");

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -68,6 +69,7 @@ class TidyTest {
 
   @Test
   @Covers("X18")
+  @Tag("long")
   void classesKeepTheirGuarantees() {
     Pattern generatedOrTest = Pattern.compile("/io/mooring/api/(\\w+pb|health|testing)/");
     JavaClasses classes =

@@ -3,6 +3,7 @@ package io.mooring.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Filter.Result;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
@@ -73,7 +74,7 @@ class LogRateFilterTest {
     int written = 0;
     long day = 24 * 60;
     for (int minute = 0; minute < day; minute++) {
-      written += writtenOf(1_000, "stream {} was reset");
+      written += writtenOf(Volume.of(2 * LogRateFilter.LINES, 1_000), "stream {} was reset");
       nowNs += LogRateFilter.WINDOW_NS;
     }
     assertThat(written).isLessThan(30 * LogRateFilter.LINES);

@@ -46,6 +46,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -194,6 +195,7 @@ class BackupRestoreTest {
 
   /** The member that lacked space is not in the new cluster, so it could never end its alarm. */
   @Test
+  @Tag("long")
   void onlyAlarmsAboutDamageComeAlong() throws Exception {
     AlarmMember space = AlarmMember.newBuilder().setMemberID(7).setAlarm(AlarmType.NOSPACE).build();
     AlarmMember damage =

@@ -48,6 +48,7 @@ import org.bouncycastle.asn1.x509.PolicyConstraints;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -162,6 +163,7 @@ class CertificateRulesTest {
 
   @ParameterizedTest
   @MethodSource({"leaves", "cas", "legacy"})
+  @Tag("long")
   void verdicts(Row row) throws Exception {
     REGULAR.write(directory, "regular");
     row.certificate.write(directory, "tried");

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that connect and never finish their handshake. */
@@ -96,6 +97,7 @@ class HandshakeLimitTest {
 
   @Test
   @Covers("O23")
+  @Tag("long")
   void anUnfinishedHandshakeEnds() throws Exception {
     listen(new HandshakeLimit(LIMIT, 0), 1);
     try (Socket client = new Socket("127.0.0.1", port)) {
@@ -107,6 +109,7 @@ class HandshakeLimitTest {
 
   @Test
   @Covers("O23")
+  @Tag("long")
   void aNewConnectionIsClosedIfTheOthersMayFinish() throws Exception {
     listen(new HandshakeLimit(LIMIT, Long.MAX_VALUE), TIMEOUT_MS);
     connect(LIMIT);

@@ -178,6 +178,7 @@ class CatchUpTest {
   /** While it loads the snapshot, the others again write more than they keep in memory. */
   @Test
   @Covers("R25")
+  @Tag("long")
   void aMemberThatWasAwayForTooLongGetsOneSnapshot() {
     Member away = follower();
     away.loadingNs = Settings.SECOND;

@@ -92,7 +92,7 @@ class LeaderChangeTest {
   @Test
   @Covers("R23")
   void noWriteWaitsForATimeoutDuringTransfers() {
-    for (int i = 0; i < Volume.of(5, 30); i++) {
+    for (int i = 0; i < Volume.of(2, 30); i++) {
       Member to = follower();
       Future<Void> transferred = transfer(leader(), to);
       world.await("the transfer", ELECTION_TIMEOUT_NS, transferred::succeeded);

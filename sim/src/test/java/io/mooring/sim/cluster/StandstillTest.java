@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -148,6 +149,7 @@ class StandstillTest {
   /** The machine is busy for ten times the lease's TTL, as with a delete of millions of keys. */
   @Test
   @Covers({"O10", "P18"})
+  @Tag("long")
   void renewalsAreAnsweredWhileTheLeadersMachineIsBusy() {
     begin(Settings.calm());
     Member leader = leaderNow();

@@ -55,7 +55,8 @@ class CrashIT {
   private final CrashLedger ledger = new CrashLedger();
 
   static Stream<String> engines() {
-    String wanted = System.getProperty("crash.engine", ".*");
+    // A single round is the short form, which leaves the other engines to their own crash tests.
+    String wanted = System.getProperty("crash.engine", ROUNDS == 1 ? "lmdb" : ".*");
     return TestNode.engines().filter(engine -> engine.matches(wanted));
   }
 

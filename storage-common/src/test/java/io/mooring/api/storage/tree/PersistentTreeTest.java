@@ -3,6 +3,7 @@ package io.mooring.api.storage.tree;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +24,7 @@ class PersistentTreeTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 40, 400, 20_000})
   void behavesAsASortedMapAndOldTreesNeverChange(int keySpace) {
-    for (int round = 0; round < 4; round++) {
+    for (int round = 0; round < Volume.of(1, 4); round++) {
       long seed = Seed.of("seed") + round;
       try {
         runAgainstModel(new Random(seed), keySpace);
