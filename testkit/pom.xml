@@ -21,6 +21,13 @@
       <groupId>io.mooring</groupId>
       <artifactId>mooring-cli</artifactId>
       <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <!-- Javadoc takes each jar for a module, and no module may be called "native". -->
+          <groupId>org.lmdbjava</groupId>
+          <artifactId>native</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -50,18 +57,6 @@
   </dependencies>
 
   <build>
-    <pluginManagement>
-      <plugins>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-javadoc-plugin</artifactId>
-          <configuration>
-            <!-- On the class path: LMDB's jar is called "native", which no module may be. -->
-            <legacyMode>true</legacyMode>
-          </configuration>
-        </plugin>
-      </plugins>
-    </pluginManagement>
     <plugins>
       <plugin>
         <!-- The server is a jar inside this jar, where it is on nobody's class path. -->
