@@ -778,6 +778,18 @@
       </properties>
     </profile>
     <profile>
+      <!-- Failsafe itself does not follow -DskipTests. -->
+      <id>no-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>${skipTests}</skipITs>
+      </properties>
+    </profile>
+    <profile>
       <!-- This google-java-format does not run on newer JDKs, and those that do need Java 21. -->
       <id>format-unchecked</id>
       <activation>
