@@ -49,6 +49,8 @@ record Footprint(List<String> threads, long descriptors, long files, long heap, 
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().startsWith("mooring") || usesServerLoader(thread))
         .map(Thread::getName)
+        // RocksDB runs ldd once. The JDK keeps the thread that has waited for it for a minute.
+        .filter(name -> !name.startsWith("process reaper"))
         .sorted()
         .toList();
   }
