@@ -176,7 +176,10 @@ public final class GuestMember {
     Thread warmUp =
         WARM.getAndSet(true)
             ? null
-            : WarmUp.begin(settings.config().engine(), host.threadPrefix() + "warm-up");
+            : WarmUp.begin(
+                settings.config().engine(),
+                host.threadPrefix() + "warm-up",
+                CompletableFuture.completedFuture(LOG));
     try {
       open();
     } catch (RuntimeException | Error e) {

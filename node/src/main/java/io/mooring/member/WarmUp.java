@@ -5,6 +5,7 @@ import io.mooring.member.datadir.Engines;
 import io.mooring.metrics.Registrar;
 import io.mooring.net.grpc.EtcdApi;
 import io.vertx.core.json.Json;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Loads on a second thread what the first start in a JVM needs late and what takes long to load:
@@ -15,20 +16,26 @@ public final class WarmUp {
 
   private WarmUp() {}
 
-  /** Starts the thread, which ends by itself. */
-  public static Thread begin(String engine, String threadName) {
-    Thread thread = new Thread(() -> load(engine), threadName);
+  /**
+   * Starts the thread, which ends by itself.
+   *
+   * @param logging completes when loggers may be created; SLF4J drops lines while another thread
+   *     initializes it
+   */
+  public static Thread begin(String engine, String threadName, CompletableFuture<?> logging) {
+    Thread thread = new Thread(() -> load(engine, logging), threadName);
     thread.setDaemon(true);
     thread.start();
     return thread;
   }
 
-  private static void load(String engine) {
+  private static void load(String engine, CompletableFuture<?> logging) {
     try {
       Engines.find().provider(engine).warmUp();
       Registrar unused = new Registrar();
       unused.gauge("gauge", "", () -> 0);
       unused.counter("counter_total", "", () -> 0);
+      logging.join();
       Check.present(Json.CODEC, "no codec for JSON");
       Check.that(!EtcdApi.METHODS.isEmpty(), "an API without methods");
     } catch (RuntimeException | LinkageError e) {

@@ -59,7 +59,7 @@ final class Demo implements AutoCloseable {
     List<NodeConfig> configs;
     try {
       configs = cluster.members().stream().map(member -> config(cluster, member, engines)).toList();
-      // Before Vert.x exists, which would let Log4j configure itself.
+      // Before Vert.x exists, which logs.
       configs.forEach(config -> Logging.install(config.logs()));
     } catch (RuntimeException e) {
       delete(directory);

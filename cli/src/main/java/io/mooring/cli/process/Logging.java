@@ -41,8 +41,8 @@ import org.apache.logging.log4j.layout.template.json.JsonTemplateLayout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures Log4j for the program, before the first logger is created. An application that embeds
- * a {@code Node} configures its own log backend, and does not use this class.
+ * Configures Log4j for the program. An application that embeds a {@code Node} configures its own
+ * log backend, and does not use this class.
  */
 public final class Logging {
 
@@ -95,6 +95,10 @@ public final class Logging {
       throw new StartException("cannot write the log to " + logs.outputs() + " (--log-outputs)");
     }
     LoggerContext context = Configurator.initialize(configuration);
+    if (context.getConfiguration() != configuration) {
+      // An earlier logger, such as that of a plug-in, has made Log4j configure itself.
+      context.setConfiguration(configuration);
+    }
     setLevel(context, logs.level());
     return context;
   }
@@ -278,7 +282,6 @@ public final class Logging {
 
     FixedConfiguration(Level level) {
       super(null, ConfigurationSource.NULL_SOURCE);
-      isShutdownHookEnabled = false;
       getRootLogger().setLevel(level);
       // No line has the host's name. Log4j would look it up, and a start would wait for DNS.
       getProperties().put("hostName", "unused");

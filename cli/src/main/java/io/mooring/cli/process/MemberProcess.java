@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.logging.log4j.core.LoggerContext;
@@ -56,8 +57,11 @@ public final class MemberProcess {
    * @throws StartException when the member cannot start
    */
   public static void run(NodeConfig config, List<String> notes, PrintStream terminal) {
-    WarmUp.begin(MemberFolder.engine(config), "warm-up"); // while this thread sets up logging
-    new MemberProcess(terminal, Logging.install(config.logs())).start(config, notes);
+    CompletableFuture<MemberProcess> logging = new CompletableFuture<>();
+    WarmUp.begin(MemberFolder.engine(config), "warm-up", logging);
+    MemberProcess process = new MemberProcess(terminal, Logging.install(config.logs()));
+    logging.complete(process);
+    process.start(config, notes);
   }
 
   private void start(NodeConfig config, List<String> notes) {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The program with an engine from another jar, in all commands that take an engine. */
 class PluginIT {
@@ -40,6 +41,7 @@ class PluginIT {
               .findAny().get().open(config);
           """,
           """
+          static final Object LOG = org.slf4j.LoggerFactory.getLogger("acme");
           static final EngineOption<Long> SHELVES =
               EngineOption.number("shelves", "how many", 1, 9);
           public java.util.List<EngineOption<?>> supportedOptions() {
@@ -69,7 +71,9 @@ class PluginIT {
     String spi =
         Engines.origin(EngineProvider.class)
             + File.pathSeparator
-            + Engines.origin(OrderedEngine.class);
+            + Engines.origin(OrderedEngine.class)
+            + File.pathSeparator
+            + Engines.origin(LoggerFactory.class);
     PluginBuild build = PluginBuild.compile(directory, spi, Map.of("Acme", WITH_OPTION));
     acme = PluginBuild.pack(directory.resolve("plugins/acme.jar"), build.engine("Acme"));
   }
@@ -90,6 +94,27 @@ class PluginIT {
         .isEqualTo(
             "mooring: engine-option: \"shelves=10\": must be from 1 to 9 (flag --engine-option)\n");
     assertThat(data).doesNotExist();
+  }
+
+  /** The first logger makes Log4j configure itself, and a plug-in is loaded before the settings. */
+  @Test
+  void theLoggerOfAPlugInDoesNotSilenceTheMember() {
+    String anyPort = ServerProcess.url(0);
+    List<String> flags =
+        List.of(
+            "--data-dir=" + temp.resolve("data"),
+            "--storage-engine=acme",
+            "--log-format=json",
+            "--listen-client-urls=" + anyPort,
+            "--advertise-client-urls=" + anyPort,
+            "--listen-peer-urls=" + anyPort);
+    try (ServerProcess member =
+        ServerProcess.bare(Map.of("MOORING_CLASSPATH", acme.toString()), flags)) {
+      member.awaitOutput("ready to serve client requests");
+      member.sigterm();
+      assertThat(member.awaitEnd()).isZero();
+      assertThat(member.output()).contains("\"msg\":\"ready to serve", "\"msg\":\"stopped");
+    }
   }
 
   @Test
