@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renews leases while this member leads, and revokes those that were not renewed in time. Members
@@ -187,19 +188,36 @@ public final class LeaseExpiry implements LeaseSink {
    */
   public Future<long[]> remaining(Loop caller) {
     Reply<long[]> reply = Reply.on(caller);
-    loop.execute(() -> new RemainingTimes(reply).readSome(0));
+    loop.execute(() -> new RemainingTimes(reply, null).readSome(0));
+    return reply.promise().future();
+  }
+
+  /**
+   * Finds the leases that expire next, without a proof of leadership.
+   *
+   * @param caller the event loop on which the future completes
+   * @param among ascending ids, frozen from now on; empty for all leases
+   * @return at most {@code limit} pairs of an id and its remaining nanoseconds, the next to expire
+   *     first; empty unless this member leads
+   */
+  public Future<long[]> next(Loop caller, long[] among, int limit) {
+    Reply<long[]> reply = Reply.on(caller);
+    loop.execute(() -> new RemainingTimes(reply, new NextExpiries(among, limit)).readSome(0));
     return reply.promise().future();
   }
 
   /** Reads the remaining time of all leases, a few in each task. */
   private final class RemainingTimes {
     private final Reply<long[]> reply;
+    private final @Nullable NextExpiries selection;
     private final long term = lessor.term();
     private final long nowNs = loop.nowNs();
-    private final LongArrayList pairs = new LongArrayList(2 * lessor.size());
+    private final LongArrayList pairs;
 
-    RemainingTimes(Reply<long[]> reply) {
+    RemainingTimes(Reply<long[]> reply, @Nullable NextExpiries selection) {
       this.reply = reply;
+      this.selection = selection;
+      this.pairs = new LongArrayList(selection == null ? 2 * lessor.size() : 0);
     }
 
     void readSome(int fromSlot) {
@@ -209,8 +227,11 @@ public final class LeaseExpiry implements LeaseSink {
         return;
       }
       int next = lessor.remaining(fromSlot, nowNs, pairs);
+      if (selection != null) {
+        selection.drain(pairs);
+      }
       if (next == DeadlineQueue.NOT_FOUND) {
-        replies.succeed(reply, pairs.toLongArray());
+        replies.succeed(reply, selection == null ? pairs.toLongArray() : selection.pairs());
         replies.flush();
       } else {
         loop.execute(() -> readSome(next));
