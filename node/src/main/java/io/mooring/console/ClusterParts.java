@@ -1,5 +1,7 @@
 package io.mooring.console;
 
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.service.MaintenanceService;
 
@@ -8,6 +10,7 @@ public final class ClusterParts {
 
   private final Inquiries inquiries;
   private final MemberLinks links;
+  private final Expiries expiries;
   private final BackupTickets tickets = new BackupTickets();
 
   /**
@@ -19,7 +22,10 @@ public final class ClusterParts {
       Inquiries inquiries,
       MemberFigures figures,
       MemberActivity activity,
-      MaintenanceService maintenance) {
+      MaintenanceService maintenance,
+      Consensus consensus,
+      LeaseExpiry leases) {
+    this.expiries = new Expiries(inquiries, consensus, leases);
     this.inquiries = inquiries;
     this.links = figures.links();
     figures.addTo(inquiries);
@@ -34,6 +40,10 @@ public final class ClusterParts {
 
   MemberLinks links() {
     return links;
+  }
+
+  Expiries expiries() {
+    return expiries;
   }
 
   BackupTickets tickets() {

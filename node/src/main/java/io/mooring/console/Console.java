@@ -66,6 +66,9 @@ public final class Console {
     new MemberRoutes(parts).addTo(routes);
     new LeaderRoutes(parts).addTo(routes);
     new BackupRoutes(parts).addTo(routes);
+    ReadableKeys.Source keys = new ReadableKeys.Source(parts.access(), parts.readers());
+    new KeyRoutes(keys).addTo(routes);
+    new LeaseRoutes(keys, parts.cluster().expiries()).addTo(routes);
     return routes;
   }
 

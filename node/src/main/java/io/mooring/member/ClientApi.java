@@ -79,6 +79,7 @@ final class ClientApi {
   private final MemberInfo member;
   private final NodeConfig.Timing timing;
   private final RaftDriver consensus;
+  private final LeaseExpiry leases;
   private final Readers readers;
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
@@ -111,6 +112,7 @@ final class ClientApi {
     this.member = core.info();
     this.timing = core.config().timing();
     this.consensus = core.raft();
+    this.leases = background.leases();
     this.readers = readers;
     this.requests = RequestBudget.ofHeap(core.resources(), core.limits().maxMessageBytes());
     this.grpcStats = grpcStats;
@@ -120,7 +122,7 @@ final class ClientApi {
     this.traffic = new Traffic(serviceStats, grpcStats);
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
-    this.services = factory(background.leases(), memory, logins, serviceStats);
+    this.services = factory(memory, logins, serviceStats);
     this.administration = administration(logins);
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop()));
@@ -220,13 +222,14 @@ final class ClientApi {
                   traffic,
                   () -> System.nanoTime() - startedNs),
               activity,
-              services.maintenanceService(own, administration));
+              services.maintenanceService(own, administration),
+              consensus,
+              leases);
     }
     return clusterParts;
   }
 
-  private ServiceFactory factory(
-      LeaseExpiry leases, ServiceFactory.Memory memory, Logins logins, ServiceStats stats) {
+  private ServiceFactory factory(ServiceFactory.Memory memory, Logins logins, ServiceStats stats) {
     ApplyDriver apply = core.apply();
     return new ServiceFactory(
         new ServiceFactory.Settings(

@@ -60,6 +60,18 @@ class ConsoleAccessTest {
           new Row("POST leader", Who.ROOT, "to=1"),
           new Row("POST backup/ticket", Who.ROOT, ""),
           new Row("GET backup", Who.ANYONE, "ticket=none"),
+          // Keys and leases. Lists leave out what a user may not read; the tests of the routes show
+          // it.
+          new Row("POST keys/tree", Who.USER, ""),
+          new Row("POST keys/summary", Who.USER, ""),
+          new Row("POST keys/search", Who.USER, ""),
+          new Row("POST keys/changes", Who.USER, ""),
+          new Row("POST keys/history", Who.KEYS, "key=azI%3D"),
+          new Row("POST keys/history", Who.ROOT, "key=ejk%3D"),
+          new Row("POST leases/list", Who.USER, ""),
+          new Row("POST leases/one", Who.USER, "id=9"),
+          new Row("POST locks/list", Who.USER, ""),
+          new Row("POST locks/one", Who.USER, "name=aw%3D%3D"),
           // The shell
           new Row("GET session", Who.ANYONE, ""));
 

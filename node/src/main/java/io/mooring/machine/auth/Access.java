@@ -102,7 +102,12 @@ public record Access(
 
   /** Returns the access of a watch, which reads a range. */
   public static Access reading(KeyRange keys) {
-    return new Access(Need.PERMISSIONS, "", List.of(keys), List.of(), List.of(), List.of());
+    return reading(List.of(keys));
+  }
+
+  /** Returns the access of a request that reads several ranges. */
+  public static Access reading(List<KeyRange> keys) {
+    return new Access(Need.PERMISSIONS, "", keys, List.of(), List.of(), List.of());
   }
 
   /** Returns the access of a request that writes a range. */

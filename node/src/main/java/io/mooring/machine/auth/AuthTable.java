@@ -157,6 +157,11 @@ public final class AuthTable {
     return permissionsOf(name).writes.covers(range);
   }
 
+  /** Returns the keys that the roles of an existing user allow to read. */
+  KeyRangeSet readable(String name) {
+    return permissionsOf(name).reads;
+  }
+
   private Permissions permissionsOf(String name) {
     return permissions.computeIfAbsent(name, this::unite);
   }

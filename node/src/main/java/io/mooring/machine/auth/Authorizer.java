@@ -1,5 +1,6 @@
 package io.mooring.machine.auth;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.machine.mvcc.KeyRange;
@@ -54,6 +55,13 @@ public final class Authorizer {
       case ROOT -> checkRoot(auth, caller);
       case PERMISSIONS -> checkKeys(auth, caller, access, leaseKeys);
     };
+  }
+
+  /** Returns all keys that a caller may read, as ascending ranges that do not touch. */
+  public static List<KeyRange> readable(AuthTable auth, Caller caller) {
+    return !auth.enabled() || isRoot(auth, caller)
+        ? List.of(KeyRange.ofPrefix(ByteString.EMPTY))
+        : auth.readable(caller.user()).ranges();
   }
 
   /** Returns the users that have an access, sorted by name. */

@@ -65,6 +65,16 @@ public final class KeyRangeSet {
     return end == null || Arrays.compareUnsigned(end, high.from()) >= 0;
   }
 
+  /** Returns the union as {@link #disjoint} does. */
+  public List<KeyRange> ranges() {
+    List<KeyRange> ranges = new ArrayList<>(froms.length);
+    for (int i = 0; i < froms.length; i++) {
+      ByteBuffer to = tos[i];
+      ranges.add(new KeyRange(froms[i].array(), to == null ? null : to.array(), false));
+    }
+    return ranges;
+  }
+
   /** Returns whether a range contains the key. The buffer's position does not change. */
   public boolean contains(ByteBuffer key) {
     return find(key) >= 0;

@@ -1,0 +1,123 @@
+package io.mooring.console;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.Version;
+import io.mooring.base.Check;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.KeyValueCodec;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+
+/** What has happened to one key, and what has happened lately below a prefix. Newest first. */
+final class KeyHistory {
+
+  private static final int MAX_VERSIONS = 30;
+  private static final int MAX_CHANGES = 50;
+
+  /** How far {@link #changes} looks back. */
+  private static final int MAX_REVISIONS = 5_000;
+
+  private KeyHistory() {}
+
+  /**
+   * Lists the versions and deletions of a key. An engine cannot say when an absent key last
+   * existed, so each earlier revision is probed until one has it. That costs the same whatever else
+   * those revisions changed.
+   *
+   * @param from the newest revision to look at: 0, or the {@code next} of the previous response
+   */
+  static JsonObject versions(ReadableKeys keys, byte[] key, long from) {
+    long newest = keys.newest();
+    long oldest = keys.oldest();
+    JsonArray rows = new JsonArray();
+    long at = from > 0 ? Math.min(from, newest) : newest;
+    boolean present = keys.get(key, newest, false) != null;
+    while (at >= oldest) {
+      Version version = keys.snapshot().get(key, at, true);
+      if (version == null) {
+        at--;
+      } else {
+        if (at < newest && keys.snapshot().get(key, at + 1, false) == null) {
+          rows.add(new JsonObject().put("revision", Long.toString(at + 1)).put("deleted", true));
+        }
+        rows.add(row(version, oldest));
+        at = version.modRevision() - 1;
+      }
+      if (rows.size() >= MAX_VERSIONS || keys.outOfTime()) {
+        break;
+      }
+    }
+    JsonObject history = new JsonObject().put("rows", rows).put("present", present);
+    return at >= oldest ? history.put("next", Long.toString(at)) : history;
+  }
+
+  private static JsonObject row(Version version, long oldest) {
+    byte[] payload = Check.present(version.payload(), "a version without its payload");
+    return Rows.describe(new JsonObject(), KeyValueCodec.value(payload))
+        .put("revision", Long.toString(version.modRevision()))
+        .put("readAt", Long.toString(Math.max(oldest, version.modRevision())))
+        .put("version", Long.toString(version.version()))
+        .put("lease", Long.toString(version.leaseId()));
+  }
+
+  /**
+   * Lists the last changes below a prefix. Pages poll this instead of watching, since a watch would
+   * send a browser every value of a busy store. {@code gap} says that some may be missing.
+   *
+   * @param after the {@code revision} of the previous response; 0 for the recent past
+   */
+  static JsonObject changes(ReadableKeys keys, ByteString prefix, long after) {
+    long newest = keys.newest();
+    long first = Math.max(keys.oldest(), newest - MAX_REVISIONS + 1);
+    long from = Math.max(first, Math.min(after, newest) + 1);
+    boolean gap = after > 0 && from > after + 1;
+    KeyRange range = KeyRange.ofPrefix(prefix);
+    ArrayDeque<Change> last = new ArrayDeque<>();
+    if (from <= newest) {
+      try (ChangeCursor cursor = keys.snapshot().changes(from, newest)) {
+        while (cursor.next()) {
+          ByteBuffer name = cursor.key();
+          if (keys.contains(name)) {
+            ByteString key = ByteString.copyFrom(name);
+            if (range.contains(key.toByteArray())) {
+              last.addFirst(new Change(key, cursor.modRevision(), cursor.tombstone()));
+            }
+          }
+          if (last.size() > MAX_CHANGES) {
+            last.removeLast();
+            gap = true;
+          }
+          if (keys.outOfTime()) {
+            gap = true;
+            break;
+          }
+        }
+      }
+    }
+    Rows rows = new Rows(MAX_CHANGES);
+    for (Change change : last) {
+      if (rows.isFull()) {
+        gap = true;
+        break;
+      }
+      change.addTo(rows, keys);
+    }
+    return new JsonObject().put("rows", rows.json()).put("gap", gap);
+  }
+
+  private record Change(ByteString key, long revision, boolean deleted) {
+
+    void addTo(Rows rows, ReadableKeys keys) {
+      JsonObject row = rows.add(key).put("revision", Long.toString(revision));
+      Version version = deleted ? null : keys.get(key.toByteArray(), revision, true);
+      if (version == null) {
+        row.put("deleted", true);
+      } else {
+        row.mergeIn(row(version, revision));
+      }
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.mooring.console;
+
+import com.google.protobuf.ByteString;
+import io.mooring.machine.mvcc.KeyRange;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.function.Function;
+
+/**
+ * What the page Keys reads and etcd's API has no bounded call for. Values and all writes go through
+ * the gateway. The routes are POSTs because a key may be longer than a URL.
+ *
+ * <p>Every response has the newest {@code revision} and the {@code oldest} one that can be read. A
+ * response with {@code next} is continued by passing that as {@code from}.
+ */
+final class KeyRoutes {
+
+  private final ReadableKeys.Source source;
+
+  KeyRoutes(ReadableKeys.Source source) {
+    this.source = source;
+  }
+
+  void addTo(ApiRoutes api) {
+    api.post("keys/tree", Need.USER, this::tree);
+    api.post("keys/summary", Need.USER, this::summary);
+    api.post("keys/search", Need.USER, this::search);
+    api.post("keys/history", Need.USER, this::history);
+    api.post("keys/changes", Need.USER, this::changes);
+  }
+
+  private Future<JsonObject> tree(ApiCall call) {
+    ByteString prefix = call.bytes("prefix");
+    ByteString from = call.bytes("from");
+    long revision = call.number("revision", 0);
+    return read(call, keys -> KeyTree.level(keys, prefix, from, keys.revision(revision)));
+  }
+
+  /** Counts the readable keys of a prefix, and tells what the user may do with it or with a key. */
+  private Future<JsonObject> summary(ApiCall call) {
+    ByteString key = call.bytes("key");
+    KeyRange range =
+        key.isEmpty()
+            ? KeyRange.ofPrefix(call.bytes("prefix"))
+            : KeyRange.of(key, ByteString.EMPTY);
+    long revision = call.number("revision", 0);
+    return read(
+        call,
+        keys -> {
+          JsonObject summary =
+              new JsonObject()
+                  .put("readable", keys.covers(range))
+                  .put("writable", keys.mayWrite(range));
+          return range.point()
+              ? summary
+              : summary.put("count", keys.count(range, keys.revision(revision)));
+        });
+  }
+
+  private Future<JsonObject> search(ApiCall call) {
+    KeySearch search =
+        new KeySearch(call.bytes("prefix"), call.bytes("text"), call.number("values", 0) != 0);
+    if (search.text().size() > KeySearch.MAX_TEXT_BYTES) {
+      throw ApiCall.invalid(
+          "the text of a search may have at most " + KeySearch.MAX_TEXT_BYTES + " bytes");
+    }
+    ByteString from = call.bytes("from");
+    long revision = call.number("revision", 0);
+    return read(call, keys -> search.run(keys, from, keys.revision(revision)));
+  }
+
+  private Future<JsonObject> history(ApiCall call) {
+    ByteString key = call.bytes("key");
+    if (key.isEmpty()) {
+      throw ApiCall.invalid("key is missing");
+    }
+    long from = call.number("from", 0);
+    return read(call, keys -> KeyHistory.versions(keys, key.toByteArray(), from));
+  }
+
+  private Future<JsonObject> changes(ApiCall call) {
+    ByteString prefix = call.bytes("prefix");
+    long after = call.number("after", 0);
+    return read(call, keys -> KeyHistory.changes(keys, prefix, after));
+  }
+
+  private Future<JsonObject> read(ApiCall call, Function<ReadableKeys, JsonObject> work) {
+    return source.read(
+        call.context(),
+        keys ->
+            work.apply(keys)
+                .put("revision", Long.toString(keys.newest()))
+                .put("oldest", Long.toString(keys.oldest())));
+  }
+}

@@ -1,0 +1,187 @@
+package io.mooring.console;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.machine.lease.Lease;
+import io.mooring.machine.lease.LeaseTable;
+import io.mooring.service.CallContext;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import it.unimi.dsi.fastutil.longs.LongArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * What the page of leases, locks and elections reads. A user who may not list all leases sees those
+ * of the keys that it may read, which a range would tell it too.
+ *
+ * <p>Only the leader knows when leases expire. While none answers, rows lack {@code remainingMs}.
+ */
+final class LeaseRoutes {
+
+  private static final int MAX_ROWS = 50;
+
+  /** Leases that one question to the leader may name. */
+  private static final int MAX_CANDIDATES = 20_000;
+
+  private static final int LIST_COUNTED_KEYS = 1_000;
+  private static final int DETAIL_KEYS = 200;
+  private static final int DETAIL_COUNTED_KEYS = 100_000;
+
+  /**
+   * The leases that a list chooses from.
+   *
+   * @param all whether all leases count; {@code ids} then has only the first
+   */
+  private record Candidates(LongArrayList ids, boolean all, long total, boolean complete) {}
+
+  private final ReadableKeys.Source source;
+  private final Expiries expiries;
+
+  LeaseRoutes(ReadableKeys.Source source, Expiries expiries) {
+    this.source = source;
+    this.expiries = expiries;
+  }
+
+  void addTo(ApiRoutes api) {
+    api.post("leases/list", Need.USER, this::list);
+    api.post("leases/one", Need.USER, this::one);
+    api.post("locks/list", Need.USER, this::locks);
+    api.post("locks/one", Need.USER, this::lock);
+  }
+
+  /** Lists the leases that expire next; with a prefix, those of its keys. */
+  private Future<JsonObject> list(ApiCall call) {
+    CallContext context = call.context();
+    ByteString prefix = call.bytes("prefix");
+    return source
+        .read(context, keys -> candidates(keys, prefix))
+        .compose(
+            found -> {
+              Future<Map<Long, Long>> times =
+                  found.all
+                      ? expiries.ofAll(context, MAX_ROWS)
+                      : expiries.among(context, found.ids.toLongArray(), MAX_ROWS);
+              return times.compose(known -> source.read(context, keys -> list(keys, found, known)));
+            });
+  }
+
+  private static Candidates candidates(ReadableKeys keys, ByteString prefix) {
+    LeaseTable table = keys.view().leases();
+    LongArrayList ids = new LongArrayList();
+    if (prefix.isEmpty() && keys.mayListLeases()) {
+      for (TreeCursor<Lease> all = table.cursor(); ids.size() < MAX_ROWS && all.next(); ) {
+        ids.add(all.value().id());
+      }
+      return new Candidates(ids, true, table.size(), true);
+    }
+    boolean complete =
+        LeasedKeys.scan(
+            keys,
+            prefix,
+            (id, key) -> {
+              boolean known = !ids.isEmpty() && ids.getLong(ids.size() - 1) == id;
+              return known || (ids.size() < MAX_CANDIDATES && ids.add(id));
+            });
+    return new Candidates(ids, false, ids.size(), complete);
+  }
+
+  private static JsonObject list(ReadableKeys keys, Candidates found, Map<Long, Long> times) {
+    // The leader may know leases whose keys this user may not read, granted since the check.
+    boolean unchecked = found.all && !keys.mayListLeases();
+    Iterable<Long> ids = times.isEmpty() || unchecked ? found.ids : times.keySet();
+    JsonArray rows = new JsonArray();
+    for (long id : ids) {
+      Lease lease = keys.view().leases().get(id);
+      if (rows.size() == MAX_ROWS) {
+        break;
+      } else if (lease != null) {
+        rows.add(LeasedKeys.describe(row(lease, times), keys, id, 1, LIST_COUNTED_KEYS));
+      }
+    }
+    return new JsonObject()
+        .put("rows", rows)
+        .put("total", found.total)
+        .put("all", found.all)
+        .put("incomplete", !found.complete);
+  }
+
+  private Future<JsonObject> one(ApiCall call) {
+    CallContext context = call.context();
+    long id = call.number("id", 0);
+    return expiries
+        .among(context, new long[] {id}, 1)
+        .compose(times -> source.read(context, keys -> one(keys, id, times)));
+  }
+
+  private static JsonObject one(ReadableKeys keys, long id, Map<Long, Long> times) {
+    Lease lease = keys.view().leases().get(id);
+    if (lease == null) {
+      throw EtcdError.LEASE_NOT_FOUND.exception();
+    }
+    return LeasedKeys.describe(row(lease, times), keys, id, DETAIL_KEYS, DETAIL_COUNTED_KEYS)
+        .put("revocable", keys.mayRevoke(id));
+  }
+
+  private static JsonObject row(Lease lease, Map<Long, Long> times) {
+    return new JsonObject()
+        .put("lease", Long.toString(lease.id()))
+        .put("ttl", lease.ttlSeconds())
+        .put("remainingMs", times.get(lease.id()));
+  }
+
+  private Future<JsonObject> locks(ApiCall call) {
+    ByteString prefix = call.bytes("prefix");
+    boolean numbered = call.number("numbered", 1) != 0;
+    return withTimes(
+        call.context(),
+        keys -> LockQueues.list(keys, prefix, numbered),
+        list -> objects(list.getJsonArray("rows")));
+  }
+
+  private Future<JsonObject> lock(ApiCall call) {
+    ByteString name = call.bytes("name");
+    return withTimes(call.context(), keys -> LockQueues.one(keys, name), List::of);
+  }
+
+  /** Reads a response, and gives the requests of its queues the times of their leases. */
+  private Future<JsonObject> withTimes(
+      CallContext context,
+      Function<ReadableKeys, JsonObject> read,
+      Function<JsonObject, List<JsonObject>> queues) {
+    record Found(JsonObject response, LeaseTable table) {}
+    return source
+        .read(context, keys -> new Found(read.apply(keys), keys.view().leases()))
+        .compose(
+            found -> {
+              List<JsonObject> requests =
+                  queues.apply(found.response).stream()
+                      .flatMap(queue -> objects(queue.getJsonArray("requests")).stream())
+                      .toList();
+              long[] ids = requests.stream().mapToLong(LeaseRoutes::leaseOf).toArray();
+              return expiries
+                  .among(context, ids, ids.length)
+                  .map(
+                      times -> {
+                        for (JsonObject request : requests) {
+                          Lease lease = found.table.get(leaseOf(request));
+                          if (lease != null) {
+                            request.mergeIn(row(lease, times));
+                          }
+                        }
+                        return found.response;
+                      });
+            });
+  }
+
+  private static long leaseOf(JsonObject row) {
+    return Long.parseLong(row.getString("lease"));
+  }
+
+  private static List<JsonObject> objects(JsonArray array) {
+    return array.stream().map(JsonObject.class::cast).toList();
+  }
+}

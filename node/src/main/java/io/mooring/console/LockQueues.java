@@ -1,0 +1,179 @@
+package io.mooring.console;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.KeyValueCodec;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locks, semaphores and elections, which the store knows only as keys. In etcd's recipe a request
+ * is a key {@code <name>/<its lease in hex>}, and the keys below {@code <name>/} queue by their
+ * create revisions. The Java client puts a number between the two parts.
+ */
+final class LockQueues {
+
+  private static final int MAX_QUEUES = 50;
+  private static final int MAX_NAMES = 100_000;
+
+  /** Longer keys are no lock that a page could name, and would fill the heap. */
+  private static final int MAX_KEY_BYTES = 1024;
+
+  /** Requests of one queue that a list shows, and that the page of the queue shows. */
+  private static final int LISTED = 4;
+
+  private static final int DETAILED = 200;
+
+  /** Keys that one response looks at to order its queues. */
+  private static final int MAX_ORDERED = 200_000;
+
+  private record Request(ByteString key, long created, long leaseId) {}
+
+  private static final Comparator<Request> OLDEST_FIRST =
+      Comparator.comparingLong(Request::created)
+          .thenComparing(Request::key, ByteString.unsignedLexicographicalComparator());
+
+  private LockQueues() {}
+
+  /**
+   * Lists the queues below a prefix, the longest first.
+   *
+   * @param numbered whether a number before the lease is the Java client's, or else ends the name.
+   *     The keys do not tell.
+   */
+  static JsonObject list(ReadableKeys keys, ByteString prefix, boolean numbered) {
+    Map<ByteString, Integer> lengths = new HashMap<>();
+    boolean complete =
+        LeasedKeys.scan(
+            keys,
+            prefix,
+            (leaseId, key) -> {
+              ByteString name = nameOf(key, leaseId, numbered);
+              if (name != null) {
+                lengths.merge(name, 1, Integer::sum);
+              }
+              return lengths.size() <= MAX_NAMES;
+            });
+    Comparator<Map.Entry<ByteString, Integer>> longestFirst =
+        Map.Entry.<ByteString, Integer>comparingByValue()
+            .reversed()
+            .thenComparing(Map.Entry::getKey, ByteString.unsignedLexicographicalComparator());
+    JsonArray rows = new JsonArray();
+    int budget = MAX_ORDERED;
+    for (ByteString name :
+        first(lengths.entrySet(), MAX_QUEUES, longestFirst).stream()
+            .map(Map.Entry::getKey)
+            .toList()) {
+      JsonObject queue = queue(keys, name, LISTED, Math.max(budget, MAX_ORDERED / MAX_QUEUES));
+      budget -= queue.getInteger("length");
+      rows.add(queue);
+    }
+    return new JsonObject()
+        .put("rows", rows)
+        .put("total", lengths.size())
+        .put("waiting", lengths.values().stream().mapToLong(length -> length - 1).sum())
+        .put("incomplete", !complete);
+  }
+
+  /** Describes one queue, which may be empty. */
+  static JsonObject one(ReadableKeys keys, ByteString name) {
+    return queue(keys, name, DETAILED, MAX_ORDERED);
+  }
+
+  /** Returns the name of the queue in which a key is a request, or null if it is none. */
+  static @Nullable ByteString nameOf(byte[] key, long leaseId, boolean numbered) {
+    int end = key.length > MAX_KEY_BYTES ? -1 : lastSlash(key, key.length);
+    // The Java client writes the id without a sign, Go and the Lock service with one.
+    if (end < 0
+        || !(endsWith(key, end, Long.toString(leaseId, 16))
+            || (leaseId < 0 && endsWith(key, end, Long.toHexString(leaseId))))) {
+      return null;
+    }
+    int before = lastSlash(key, end);
+    return ByteString.copyFrom(
+        key, 0, numbered && before > 0 && isCounter(key, before + 1, end) ? before : end);
+  }
+
+  private static boolean endsWith(byte[] key, int slash, String text) {
+    return Arrays.equals(key, slash + 1, key.length, text.getBytes(US_ASCII), 0, text.length());
+  }
+
+  private static int lastSlash(byte[] key, int before) {
+    int at = before - 1;
+    while (at >= 0 && key[at] != '/') {
+      at--;
+    }
+    return at;
+  }
+
+  private static boolean isCounter(byte[] key, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (key[i] < '0' || key[i] > '9') {
+        return false;
+      }
+    }
+    return from < to && key[from] != '0';
+  }
+
+  /** Lists the oldest requests. In a {@code partial} queue, others may be ahead of them. */
+  private static JsonObject queue(ReadableKeys keys, ByteString name, int listed, int ordered) {
+    KeyRange below = KeyRange.ofPrefix(name.concat(ByteString.copyFromUtf8("/")));
+    long revision = keys.newest();
+    PriorityQueue<Request> youngestFirst = new PriorityQueue<>(OLDEST_FIRST.reversed());
+    int length = 0;
+    for (KeyRange part : keys.within(below)) {
+      try (VersionCursor cursor = keys.snapshot().range(part.from(), part.to(), revision)) {
+        for (; length < ordered && cursor.next(); length++) {
+          ByteString key = ByteString.copyFrom(cursor.key());
+          youngestFirst.add(new Request(key, cursor.createRevision(), cursor.leaseId()));
+          if (youngestFirst.size() > listed) {
+            youngestFirst.remove();
+          }
+        }
+      }
+    }
+    Rows requests = new Rows(listed);
+    for (Request request : youngestFirst.stream().sorted(OLDEST_FIRST).toList()) {
+      if (!requests.isFull()) {
+        describe(requests.add(request.key), request, keys, revision);
+      }
+    }
+    return new JsonObject()
+        .put("name", Rows.base64(name))
+        .put("length", length)
+        .put("partial", length == ordered || !keys.covers(below))
+        .put("requests", requests.json());
+  }
+
+  private static void describe(JsonObject row, Request request, ReadableKeys keys, long revision) {
+    Version version = keys.get(request.key.toByteArray(), revision, true);
+    byte[] payload = version == null ? null : version.payload();
+    Rows.describe(row, payload == null ? ByteString.EMPTY : KeyValueCodec.value(payload))
+        .put("created", Long.toString(request.created))
+        .put("lease", Long.toString(request.leaseId));
+  }
+
+  private static <T> List<T> first(Iterable<T> all, int count, Comparator<T> order) {
+    PriorityQueue<T> lastFirst = new PriorityQueue<>(order.reversed());
+    for (T one : all) {
+      if (lastFirst.size() < count || order.compare(one, lastFirst.element()) < 0) {
+        lastFirst.add(one);
+        if (lastFirst.size() > count) {
+          lastFirst.remove();
+        }
+      }
+    }
+    return lastFirst.stream().sorted(order).toList();
+  }
+}

@@ -1,0 +1,200 @@
+package io.mooring.console;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Version;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Access;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.KeyRangeSet;
+import io.mooring.machine.mvcc.RangeQuery;
+import io.mooring.read.ReaderPool;
+import io.mooring.service.AccessControl;
+import io.mooring.service.CallContext;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of the store that one user may read, during one request on a reader thread. Scans take
+ * their ranges from here, so no name and no count depends on other keys.
+ *
+ * <p>Reads are local, as serializable ranges are: a member without a quorum can still be looked at.
+ */
+final class ReadableKeys {
+
+  /** How long one request may occupy a reader thread, which the reads of clients share. */
+  private static final long SLICE_NS = TimeUnit.MILLISECONDS.toNanos(150);
+
+  /** Opens the keys of callers. One for each client loop. */
+  record Source(AccessControl access, ReaderPool readers) {
+
+    /** Runs work on a reader thread, over what the user of a call may read. */
+    <T> Future<T> read(CallContext context, Function<ReadableKeys, T> work) {
+      return access
+          .local(context, () -> Access.need(Access.Need.USER))
+          .compose(
+              view ->
+                  access
+                      .authenticate(context)
+                      .compose(caller -> read(context, view, caller, work)));
+    }
+
+    private <T> Future<T> read(
+        CallContext context, View seen, Caller caller, Function<ReadableKeys, T> work) {
+      List<KeyRange> ranges = Authorizer.readable(seen.auth(), caller);
+      return access
+          .local(context, () -> Access.reading(ranges))
+          .compose(
+              view ->
+                  readers.submit(
+                      context.loop(),
+                      () -> {
+                        if (context.isAbandoned()) {
+                          throw EtcdError.DEADLINE_EXCEEDED.exception();
+                        }
+                        try (Snapshot snapshot = view.engine().snapshot()) {
+                          return work.apply(
+                              new ReadableKeys(context.loop(), view, caller, ranges, snapshot));
+                        }
+                      },
+                      EtcdError.TOO_MANY_REQUESTS));
+    }
+  }
+
+  private final Loop clock;
+  private final View view;
+  private final Caller caller;
+  private final List<KeyRange> ranges;
+  private final KeyRangeSet union;
+  private final Snapshot snapshot;
+  private final long beganNs;
+
+  private ReadableKeys(
+      Loop clock, View view, Caller caller, List<KeyRange> ranges, Snapshot snapshot) {
+    this.clock = clock;
+    this.view = view;
+    this.caller = caller;
+    this.ranges = ranges;
+    this.union = KeyRangeSet.of(ranges);
+    this.snapshot = snapshot;
+    this.beganNs = clock.nowNs();
+  }
+
+  View view() {
+    return view;
+  }
+
+  /** Returns the store; only what {@link #within} and {@link #contains} allow may be shown. */
+  Snapshot snapshot() {
+    return snapshot;
+  }
+
+  /** Whether the request has had its time, and must tell the browser where to continue. */
+  boolean outOfTime() {
+    return clock.nowNs() - beganNs > SLICE_NS;
+  }
+
+  /** Returns the newest revision, which a compaction may have moved past that of the view. */
+  long newest() {
+    return Math.max(view.revision(), oldest());
+  }
+
+  /** Returns the oldest revision that compaction has left. */
+  long oldest() {
+    return Math.max(1, snapshot.state().compactRevision());
+  }
+
+  /**
+   * Returns the revision to read at, or throws what a range would fail with.
+   *
+   * @param requested 0 for the newest
+   */
+  long revision(long requested) {
+    WireError refusal = RangeQuery.refuseRevision(requested, newest(), oldest());
+    if (refusal != null) {
+      throw refusal.exception();
+    }
+    return requested > 0 ? requested : newest();
+  }
+
+  /** Returns the readable parts of a range that is not a single key, in ascending order. */
+  List<KeyRange> within(KeyRange range) {
+    List<KeyRange> parts = new ArrayList<>();
+    for (KeyRange readable : ranges) {
+      byte[] from =
+          Arrays.compareUnsigned(readable.from(), range.from()) > 0
+              ? readable.from()
+              : range.from();
+      byte[] to = KeyRange.compareEnds(readable.to(), range.to()) < 0 ? readable.to() : range.to();
+      KeyRange part = new KeyRange(from, to, false);
+      if (!part.isEmpty()) {
+        parts.add(part);
+      }
+    }
+    return parts;
+  }
+
+  /** Returns the readable keys of a prefix from a key on, inclusive. */
+  List<KeyRange> within(ByteString prefix, byte[] from) {
+    KeyRange all = KeyRange.ofPrefix(prefix);
+    boolean later = Arrays.compareUnsigned(from, all.from()) > 0;
+    return within(later ? new KeyRange(from, all.to(), false) : all);
+  }
+
+  long count(KeyRange range, long revision) {
+    long count = 0;
+    for (KeyRange part : within(range)) {
+      count += snapshot.count(part.from(), part.to(), revision);
+    }
+    return count;
+  }
+
+  /** Returns the version of a key at a revision, or throws if the user may not read the key. */
+  @Nullable Version get(byte[] key, long revision, boolean withPayload) {
+    if (!contains(ByteBuffer.wrap(key))) {
+      throw EtcdError.PERMISSION_DENIED.exception();
+    }
+    return snapshot.get(key, revision, withPayload);
+  }
+
+  boolean contains(ByteBuffer key) {
+    return union.contains(key);
+  }
+
+  boolean covers(KeyRange range) {
+    return union.covers(range);
+  }
+
+  /** Whether a write would be allowed; pages offer only what will work. */
+  boolean mayWrite(KeyRange range) {
+    return Authorizer.check(view.auth(), caller, Access.writing(range)) == null;
+  }
+
+  /** Whether LeaseLeases would be allowed, which needs the keys of all leases. */
+  boolean mayListLeases() {
+    return covers(KeyRange.ofPrefix(ByteString.EMPTY))
+        || allows(Access.readingKeysOf(view.leases().ids()));
+  }
+
+  /** Whether LeaseRevoke would be allowed. */
+  boolean mayRevoke(long leaseId) {
+    return allows(Access.writingKeysOf(leaseId));
+  }
+
+  private boolean allows(Access access) {
+    Authorizer.LeaseKeys keys = (id, test) -> LeaseRows.allAttached(snapshot, id, test);
+    return Authorizer.check(view.auth(), caller, access, keys) == null;
+  }
+}
