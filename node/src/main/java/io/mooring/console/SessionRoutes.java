@@ -5,6 +5,7 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.service.MemberInfo;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 
 /**
@@ -43,6 +44,7 @@ final class SessionRoutes {
             .findFirst()
             .orElse("");
     return session
+        .put("others", others(view))
         .put("root", !authEnabled || Authorizer.isRoot(view.auth(), caller))
         .put(
             "member",
@@ -53,5 +55,24 @@ final class SessionRoutes {
                 .put("version", member.ownVersion())
                 .put("learner", view.members().isLearner(member.memberId()))
                 .put("hasLeader", parts.consensus().status().leaderId() != 0));
+  }
+
+  /** Where the user can go on if this member is lost. Only URLs of HTTP may become links. */
+  private JsonArray others(View view) {
+    JsonArray others = new JsonArray();
+    for (Member other : view.members().list()) {
+      if (other.getID() != parts.member().memberId() && !other.getIsLearner()) {
+        other.getClientURLsList().stream()
+            .filter(url -> url.startsWith("http://") || url.startsWith("https://"))
+            .findFirst()
+            .map(
+                url ->
+                    new JsonObject()
+                        .put("name", other.getName())
+                        .put("console", url + Console.PATH))
+            .ifPresent(others::add);
+      }
+    }
+    return others;
   }
 }

@@ -1,0 +1,48 @@
+// The token is kept in sessionStorage, for this tab alone, and sent as a header. Without a cookie
+// there is nothing that a browser would add to the requests of another site.
+const TOKEN = 'mooring.token';
+
+/**
+ * @typedef {object} Member the member that serves the console
+ * @property {string} id
+ * @property {string} name
+ * @property {string} cluster
+ * @property {string} version
+ * @property {boolean} learner
+ * @property {boolean} hasLeader
+ */
+
+/** Who uses the console, and whether its member answers. Fires "change". */
+class Session extends EventTarget {
+  /** Whether the member has answered at all. */
+  known = false;
+  authEnabled = false;
+  /** The name of the user; empty before a login, and while authentication is off. */
+  user = '';
+  /** Whether everything is allowed, as it also is while authentication is off. */
+  root = false;
+  /** @type {Member | undefined} */
+  member;
+  /** @type {{name: string, console: string}[]} the other voting members, and the addresses of their consoles */
+  others = [];
+  /** Whether the user's token is no longer accepted. The page stays, with what was typed into it. */
+  expired = false;
+  /** When the member last answered, if it does not any more; in milliseconds since 1970. */
+  lostSince = 0;
+
+  get token() {
+    return sessionStorage.getItem(TOKEN) ?? '';
+  }
+
+  set token(token) {
+    sessionStorage.setItem(TOKEN, token);
+  }
+
+  /** @param {Partial<Omit<Session, keyof EventTarget | 'update'>>} fields */
+  update(fields) {
+    Object.assign(this, fields);
+    this.dispatchEvent(new Event('change'));
+  }
+}
+
+export const session = new Session();

@@ -1,0 +1,190 @@
+import { html, nothing } from 'lit';
+import { Element } from '../lib/element.js';
+import { clock } from '../lib/format.js';
+import { current, href } from '../lib/router.js';
+import { session } from '../lib/session.js';
+import { icon } from '../ui/icons.js';
+import { empty, loading, notice, pageHeader } from '../ui/parts.js';
+import { checkSession, logOut } from './connection.js';
+import './login.js';
+import { isDark, switchTheme } from './theme.js';
+
+const CHECK_MS = 1500;
+
+/**
+ * The page "keys" is the element mc-keys-page of pages/keys.js.
+ *
+ * @type {{name: string, title: string, symbol: import('../ui/icons.js').IconName}[]}
+ */
+const PAGES = [
+  { name: 'overview', title: 'Overview', symbol: 'overview' },
+  { name: 'services', title: 'Services', symbol: 'services' },
+  { name: 'keys', title: 'Keys', symbol: 'key' },
+  { name: 'leases', title: 'Leases', symbol: 'lease' },
+  { name: 'cluster', title: 'Cluster', symbol: 'cluster' },
+];
+
+/** The frame of the console: the login, the navigation, the state of the connection, and one page. */
+class App extends Element {
+  #link = current();
+  /** @type {import('../lib/element.js').Page | undefined} */
+  #page;
+  /** For which page and user #page was made. */
+  #made = '';
+  /** @type {Set<string>} pages whose files did not arrive; a browser does not try a module twice */
+  #missing = new Set();
+
+  connectedCallback() {
+    super.connectedCallback();
+    const { signal } = this;
+    session.addEventListener('change', () => this.requestUpdate(), { signal });
+    addEventListener('themechange', () => this.requestUpdate(), { signal });
+    addEventListener('hashchange', () => this.#follow(), { signal });
+    this.poll(CHECK_MS, checkSession);
+    // All at once, so that every page still opens when the member is lost.
+    for (const { name } of PAGES) {
+      import(`../pages/${name}.js`)
+        .catch((error) => {
+          this.#missing.add(name);
+          reportError(error);
+        })
+        .finally(() => this.requestUpdate());
+    }
+  }
+
+  #follow() {
+    const before = this.#link.page;
+    this.#link = current();
+    this.requestUpdate();
+    if (this.#link.page !== before) {
+      scrollTo(0, 0);
+      this.#focusPage();
+    }
+  }
+
+  #focusPage() {
+    this.querySelector('main')?.focus({ preventScroll: true });
+  }
+
+  get #needsLogin() {
+    return session.authEnabled && !session.user;
+  }
+
+  willUpdate() {
+    const { page, params } = this.#link;
+    const title = this.#needsLogin ? 'Log in' : (PAGES.find(({ name }) => name === page)?.title ?? 'No such page');
+    document.title = [title, session.member?.name, 'Mooring'].filter(Boolean).join(' · ');
+    const tag = `mc-${page}-page`;
+    const wanted = session.known && !this.#needsLogin && customElements.get(tag) ? `${page} ${session.user}` : '';
+    if (wanted !== this.#made) {
+      this.#made = wanted;
+      this.#page = wanted ? /** @type {import('../lib/element.js').Page} */ (document.createElement(tag)) : undefined;
+      this.#page?.classList.add('page');
+    }
+    if (this.#page) {
+      this.#page.params = params;
+    }
+  }
+
+  updated() {
+    const again = /** @type {HTMLDialogElement | null} */ (this.querySelector('dialog.again'));
+    if (again && !again.open) {
+      again.showModal();
+    }
+  }
+
+  render() {
+    if (this.#needsLogin) {
+      return html`<main class="entrance"><div class="card"><mc-login></mc-login></div></main>`;
+    }
+    return html`<div class="shell">
+        <header class="rail">
+          <button class="skip" @click=${this.#focusPage}>Skip to the page</button>
+          <a class="brand" href=${href('overview')}><img src="logo.svg" width="28" height="28" alt="" />Mooring</a>
+          <nav aria-label="Pages">
+            ${PAGES.map(
+              ({ name, title, symbol }) =>
+                html`<a href=${href(name)} aria-current=${name === this.#link.page ? 'page' : nothing}>
+                  ${icon(symbol)}${title}
+                </a>`,
+            )}
+          </nav>
+          <div class="foot">${this.#member()}${this.#account()}</div>
+        </header>
+        <main tabindex="-1">
+          <div class="connection" role="status">${this.#connection()}</div>
+          ${this.#page ?? this.#noPage()}
+        </main>
+      </div>
+      ${session.expired
+        ? html`<dialog class="again" aria-label="Log in again" @close=${() => this.requestUpdate()}>
+            <mc-login></mc-login>
+          </dialog>`
+        : nothing}`;
+  }
+
+  #member() {
+    const { member, lostSince } = session;
+    return member
+      ? html`<div class="member ${lostSince ? 'lost' : ''}">
+          <i></i><strong class="truncate">${member.name || member.id}</strong>
+          <small class="truncate" title="Mooring ${member.version}">${lostSince ? 'No answer' : 'Connected'}</small>
+        </div>`
+      : nothing;
+  }
+
+  #account() {
+    const theme = isDark() ? 'Use the light theme' : 'Use the dark theme';
+    return html`<div class="account">
+      <span class="truncate">
+        ${session.user ? html`${icon('user')} ${session.user}` : session.known ? 'Authentication is off' : nothing}
+      </span>
+      <button class="quiet" aria-label=${theme} title=${theme} @click=${switchTheme}>
+        ${icon(isDark() ? 'sun' : 'moon')}
+      </button>
+      ${session.user
+        ? html`<button class="quiet" aria-label="Log out" title="Log out" @click=${logOut}>${icon('exit')}</button>`
+        : nothing}
+    </div>`;
+  }
+
+  #connection() {
+    const { member, lostSince, others } = session;
+    const name = member?.name || 'the member';
+    const elsewhere = others.length
+      ? html`<p>
+          Open this page on
+          ${others.map((other, i) => html`${i ? ' or ' : ''}<a href=${other.console + location.hash}>${other.name}</a>`)}.
+        </p>`
+      : nothing;
+    if (lostSince) {
+      return notice(
+        'warn',
+        `The console has lost ${name}`,
+        html`<p>What you see is from ${clock(lostSince)}. It goes on by itself when the member answers.</p>
+          ${elsewhere}`,
+      );
+    }
+    if (member?.learner) {
+      return notice('info', `${name} is a learner`, html`<p>It serves few requests until it is promoted.</p>${elsewhere}`);
+    }
+    // The overview says this in more detail.
+    if (member && !member.hasLeader && this.#link.page !== 'overview') {
+      return notice('warn', `${name} has no leader`, html`<p>Writes and most reads fail until there is one.</p>`);
+    }
+    return nothing;
+  }
+
+  #noPage() {
+    const { page } = this.#link;
+    if (!PAGES.some(({ name }) => name === page)) {
+      return html`${pageHeader('No such page')}
+      ${empty('search', 'This link leads nowhere', html`<a href=${href('overview')}>Go to the overview</a>`)}`;
+    }
+    return this.#missing.has(page)
+      ? empty('warning', 'This page did not load', html`<button @click=${() => location.reload()}>Reload</button>`)
+      : loading();
+  }
+}
+
+customElements.define('mc-app', App);
