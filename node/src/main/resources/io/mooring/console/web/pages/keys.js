@@ -1,0 +1,177 @@
+import { html, nothing } from 'lit';
+import { keyed } from 'lit/directives/keyed.js';
+import { post } from '../lib/api.js';
+import { Page } from '../lib/element.js';
+import { href, navigate } from '../lib/router.js';
+import { icon } from '../ui/icons.js';
+import { card, pageHeader, searchBox } from '../ui/parts.js';
+import './keys/folder.js';
+import './keys/key.js';
+import { breadcrumbs, folderOf, fromTyped, placeOf } from './keys/names.js';
+import './keys/tree.js';
+
+/** How long the choice of a revision must rest before the page follows. */
+const SETTLE_MS = 200;
+
+/**
+ * The page Keys. Its link has all of its state: `key` or `prefix`, the revision `rev`, the `tab` of
+ * a key, the search `q` with `values`, and `new`.
+ */
+class KeysPage extends Page {
+  static properties = { span: { state: true }, changed: { state: true } };
+
+  #settling = 0;
+
+  constructor() {
+    super();
+    /** The revisions that can be read. @type {{oldest: string, newest: string} | null} */
+    this.span = null;
+    /** Moves when a key of the selection has changed. */
+    this.changed = 0;
+  }
+
+  /** @param {string} name */
+  #param(name) {
+    return this.params.get(name) ?? '';
+  }
+
+  get #selection() {
+    /** @type {'key' | 'prefix'} */
+    const kind = this.#param('key') ? 'key' : 'prefix';
+    const name = fromTyped(this.#param(kind));
+    return { kind, name, folder: kind === 'key' ? folderOf(name) : name };
+  }
+
+  get #revision() {
+    return /^[1-9]\d*$/.test(this.#param('rev')) ? this.#param('rev') : '';
+  }
+
+  firstUpdated() {
+    let failed = false;
+    this.poll(700, async () => {
+      try {
+        await this.#follow(failed);
+        failed = false;
+      } catch {
+        failed = true; // the shell and the parts of the page say what is wrong
+      }
+    });
+  }
+
+  disconnectedCallback() {
+    super.disconnectedCallback();
+    clearTimeout(this.#settling);
+  }
+
+  /** Reads again what has changed. @param {boolean} recovering whether anything may have */
+  async #follow(recovering) {
+    const after = this.span?.newest ?? '0';
+    const page = await post('keys/changes', { after }, { signal: this.signal });
+    if (page.revision !== after || page.oldest !== this.span?.oldest) this.span = { oldest: page.oldest, newest: page.revision };
+    if (this.#revision && !recovering) return;
+    /** @type {(import('./keys/history.js').Change & {key: string})[]} */
+    const rows = page.rows;
+    const all = page.gap || recovering;
+    const { name } = this.#selection;
+    if (all || rows.some((row) => atob(row.key).startsWith(name))) this.changed++;
+    const moved = rows.filter((row) => row.deleted || row.version === '1').map((row) => atob(row.key));
+    await /** @type {import('./keys/tree.js').KeyTree | null} */ (this.querySelector('mc-key-tree'))?.refresh(all ? null : moved);
+  }
+
+  /** Changes some parameters; an empty one is removed. @param {Record<string, string>} change */
+  #go(change) {
+    clearTimeout(this.#settling);
+    const params = Object.entries({ ...Object.fromEntries(this.params), ...change }).filter(([, value]) => value);
+    navigate('keys', Object.fromEntries(params), { replace: true });
+  }
+
+  /** @param {Record<string, string>} change */
+  #goSoon(change) {
+    clearTimeout(this.#settling);
+    this.#settling = setTimeout(() => this.#go(change), SETTLE_MS);
+  }
+
+  render() {
+    const { kind, name, folder } = this.#selection;
+    const revision = this.#revision;
+    const actions = revision
+      ? nothing
+      : html`<button ?disabled=${!this.span} @click=${() => this.#go({ rev: this.span?.newest ?? '', tab: '', new: '' })}>
+            ${icon('history')} Earlier revisions
+          </button>
+          <button class="primary" @click=${() => navigate('keys', { ...placeOf('prefix', folder), new: '1' })}>${icon('plus')} New key</button>`;
+    const detailFirst = kind === 'key' || this.#param('new');
+    return html`${pageHeader('Keys', this.span ? `The store is at revision ${this.span.newest}` : 'Browse, search and edit', actions)}
+      ${revision ? this.#revisionBar(revision) : nothing}
+      <div class="keys ${detailFirst ? 'detail-first' : this.#param('q') ? 'searching' : ''}">
+        <section class="card keys-side" aria-label="Find a key">
+          <div class="keys-search">
+            ${searchBox(kind === 'prefix' && name ? 'Search this prefix' : 'Search all keys', this.#param('q'), (q) =>
+              this.#go({ q, key: '', tab: '', new: '' }),
+            )}
+          </div>
+          <a class="keys-root" href=${href('keys', placeOf('prefix', '', revision))} aria-current=${name ? nothing : 'true'}>
+            ${icon('key')} All keys
+          </a>
+          <mc-key-tree .revision=${revision} .kind=${kind} .selected=${name}></mc-key-tree>
+        </section>
+        <div class="keys-main">${keyed(`${kind} ${name}`, this.#detail())}</div>
+      </div>`;
+  }
+
+  #detail() {
+    const { kind, name } = this.#selection;
+    const revision = this.#revision;
+    if (kind === 'key') {
+      const tab = this.#param('tab') === 'history' ? 'history' : 'value';
+      return html`<mc-key .key=${name} .revision=${revision} .tab=${tab} .changed=${this.changed}></mc-key>`;
+    }
+    if (this.#param('new') && !revision) {
+      const close = (/** @type {CustomEvent<string>} */ { detail: saved }) =>
+        navigate('keys', saved ? placeOf('key', saved) : placeOf('prefix', name), { replace: true });
+      return card({ title: 'New key' }, html`<mc-editor .folder=${name} @close=${close}></mc-editor>`);
+    }
+    if (this.#param('q')) return this.#search(name, revision);
+    return html`<mc-folder .folder=${name} .revision=${revision} .changed=${this.changed}></mc-folder>`;
+  }
+
+  /** @param {string} prefix @param {string} revision */
+  #search(prefix, revision) {
+    const inValues = Boolean(this.#param('values'));
+    return html`<section class="card" aria-labelledby="search-title">
+      <header class="place">
+        <h2 id="search-title">Search ${prefix ? html`in <span class="mono path">${breadcrumbs(prefix, revision)}</span>` : 'in all keys'}</h2>
+        <div class="row place-actions">
+          ${prefix ? html`<button class="small" @click=${() => this.#go({ prefix: '' })}>Search all keys</button>` : nothing}
+          <label class="row check">
+            <input type="checkbox" .checked=${inValues} @change=${() => this.#go({ values: inValues ? '' : '1' })} /> Also in values
+          </label>
+        </div>
+      </header>
+      <mc-key-list .folder=${prefix} .revision=${revision} .text=${fromTyped(this.#param('q'))} .inValues=${inValues}></mc-key-list>
+    </section>`;
+  }
+
+  /** @param {string} revision */
+  #revisionBar(revision) {
+    const { oldest, newest } = this.span ?? { oldest: revision, newest: revision };
+    const move = (/** @type {Event} */ event) => {
+      const { value } = /** @type {HTMLInputElement} */ (event.target);
+      if (/^[1-9]\d*$/.test(value)) this.#goSoon({ rev: value });
+    };
+    return html`<section class="revision-bar" aria-label="Earlier revision">
+      <label class="row">
+        ${icon('history')} <strong>As it was at revision</strong>
+        <input type="number" class="num" min=${oldest} max=${newest} .value=${revision} @input=${move} />
+      </label>
+      <div class="row revision-slider">
+        <span class="num">${oldest === '1' ? oldest : `${oldest} (compacted)`}</span>
+        ${keyed(Boolean(this.span), html`<input type="range" aria-label="Revision" min=${oldest} max=${newest} .value=${revision} @input=${move} />`)}
+        <span class="num">${newest}</span>
+      </div>
+      <button class="small" @click=${() => this.#go({ rev: '' })}>Back to the present</button>
+    </section>`;
+  }
+}
+
+customElements.define('mc-keys-page', KeysPage);

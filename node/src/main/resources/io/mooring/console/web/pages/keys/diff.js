@@ -1,0 +1,126 @@
+import { html, nothing } from 'lit';
+import { equal, text as decode } from '../../lib/bytes.js';
+import { count, plural } from '../../lib/format.js';
+import { formatOf, hexLines, indent } from './formats.js';
+
+/** Beyond so many pairs of lines, all between the first and the last difference counts as changed. */
+const MAX_CELLS = 4_000_000;
+const CONTEXT_LINES = 3;
+const MAX_ROWS = 600;
+const CONTEXT_CHARACTERS = 200;
+const MAX_CHARACTERS = 1500;
+
+/** @typedef {{sign: ' ' | '-' | '+', text: string, number: number, other?: string}} Line */
+
+/** The lengths of the common beginning and the common end. @param {ArrayLike<string>} a @param {ArrayLike<string>} b */
+function commonEnds(a, b) {
+  const most = Math.min(a.length, b.length);
+  let head = 0;
+  while (head < most && a[head] === b[head]) head++;
+  let tail = 0;
+  while (tail < most - head && a[a.length - 1 - tail] === b[b.length - 1 - tail]) tail++;
+  return [head, tail];
+}
+
+/** Compares by the longest common subsequence. @param {string[]} a @param {string[]} b */
+function compare(a, b) {
+  const [head, tail] = commonEnds(a, b);
+  const [endA, endB] = [a.length - tail, b.length - tail];
+  const width = endB - head + 1;
+  const cells = (endA - head + 1) * width;
+  const common = cells > MAX_CELLS ? null : new Uint16Array(cells);
+  /** @type {(i: number, j: number) => number} */
+  const cell = (i, j) => (i - head) * width + j - head;
+  for (let i = endA - 1; common && i >= head; i--) {
+    for (let j = endB - 1; j >= head; j--) {
+      common[cell(i, j)] =
+        a[i] === b[j] ? common[cell(i + 1, j + 1)] + 1 : Math.max(common[cell(i + 1, j)], common[cell(i, j + 1)]);
+    }
+  }
+  /** @type {Line[]} */
+  const lines = [];
+  for (let i = 0, j = 0; i < a.length || j < b.length; ) {
+    const both = i < endA && j < endB;
+    if (i < head || (i >= endA && j >= endB) || (common && both && a[i] === b[j])) {
+      lines.push({ sign: ' ', text: a[i++], number: ++j });
+    } else if (both ? !common || common[cell(i + 1, j)] >= common[cell(i, j + 1)] : i < endA) {
+      lines.push({ sign: '-', text: a[i], number: ++i });
+    } else {
+      lines.push({ sign: '+', text: b[j], number: ++j });
+    }
+  }
+  return lines;
+}
+
+/** Pairs each replaced line with its replacement. @param {Line[]} lines */
+function pair(lines) {
+  for (let at = 0; at < lines.length; ) {
+    let added = at;
+    while (lines[added]?.sign === '-') added++;
+    let end = added;
+    while (lines[end]?.sign === '+') end++;
+    for (let i = 0; at + i < added && added + i < end; i++) {
+      lines[at + i].other = lines[added + i].text;
+      lines[added + i].other = lines[at + i].text;
+    }
+    at = Math.max(end, at + 1);
+  }
+}
+
+/** The lines of two values, in the most readable form that shows their difference. @param {Uint8Array[]} values */
+function linesOf(values) {
+  const formats = values.filter((value) => value.length > 0).map(formatOf);
+  if (formats.includes('hex')) return values.map(hexLines);
+  const texts = values.map((value) => decode(value) ?? '');
+  const pretty = formats.includes('text') ? texts : texts.map(indent);
+  return (pretty[0] === pretty[1] ? texts : pretty).map((text) =>
+    text === '' ? [] : text.replaceAll('\r', '␍').split('\n'),
+  );
+}
+
+/** @param {string} text @param {number} max */
+const clip = (text, max) => (text.length > max ? `${text.slice(0, max)}…` : text);
+
+/** @param {Line} line */
+function lineText({ text, other }) {
+  if (other === undefined) return clip(text, MAX_CHARACTERS);
+  const [head, tail] = commonEnds(text, other);
+  const from = Math.max(0, head - CONTEXT_CHARACTERS);
+  const changed = clip(text.slice(head, text.length - tail), MAX_CHARACTERS);
+  const after = clip(text.slice(text.length - tail), CONTEXT_CHARACTERS);
+  return html`${from ? '…' : ''}${text.slice(from, head)}<mark>${changed}</mark>${after}`;
+}
+
+/**
+ * Shows how a value has changed.
+ * @param {Uint8Array} before
+ * @param {Uint8Array} after
+ */
+export function diff(before, after) {
+  if (equal(before, after)) return html`<p class="value-empty muted">The values are the same.</p>`;
+  const [a, b] = linesOf([before, after]);
+  const lines = compare(a, b);
+  pair(lines);
+  const rows = [];
+  let at = 0;
+  for (let folded = 0; at <= lines.length && rows.length < MAX_ROWS; at++) {
+    const line = lines[at];
+    const near = lines.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1);
+    if (line && near.every((other) => other.sign === ' ')) {
+      folded++;
+      continue;
+    }
+    if (folded) rows.push(html`<div class="diff-fold">${plural(folded, 'unchanged line')}</div>`);
+    folded = 0;
+    if (line) {
+      const kind = { ' ': '', '-': 'removed', '+': 'added' }[line.sign];
+      rows.push(
+        html`<div class="diff-line ${kind}"><span class="diff-number" aria-hidden="true">${line.number}</span><span>${line.sign}</span><span class="diff-text">${lineText(line)}</span></div>`,
+      );
+    }
+  }
+  const rest = lines.length - at;
+  return html`<div class="diff mono" tabindex="0" role="region" aria-label="Differences">
+    ${rows}${rest > 0 ? html`<div class="diff-fold">${count(rest)} further lines are not shown</div>` : nothing}
+  </div>`;
+}

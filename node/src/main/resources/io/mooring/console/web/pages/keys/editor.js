@@ -1,0 +1,218 @@
+import { html, nothing } from 'lit';
+import { live } from 'lit/directives/live.js';
+import { explain, post, rpc } from '../../lib/api.js';
+import { equal, toBase64 } from '../../lib/bytes.js';
+import { Element } from '../../lib/element.js';
+import { session } from '../../lib/session.js';
+import { confirm } from '../../ui/dialog.js';
+import { notice, segmented } from '../../ui/parts.js';
+import { toast } from '../../ui/toast.js';
+import { diff } from './diff.js';
+import { FORMATS, bytesOfEdited, editable, formatOf, indent, jsonProblem } from './formats.js';
+import { fromTyped, keyView, typed } from './names.js';
+import { save } from './store.js';
+
+/** @typedef {import('./store.js').Entry} Entry */
+/** @typedef {import('./formats.js').Format} Format */
+/** @typedef {import('./formats.js').Editable & {name: string, base: Entry | null}} Draft */
+
+/**
+ * Unsaved text by user and key. It outlives its editor, so neither a click on another key nor a
+ * new login loses it.
+ * @type {Map<string, Draft>}
+ */
+const drafts = new Map();
+
+/** @param {string} key empty for a new key */
+const draftId = (key) => JSON.stringify([session.user, key]);
+
+/** @param {string} key */
+export const hasDraft = (key) => drafts.has(draftId(key));
+
+addEventListener('beforeunload', (event) => {
+  if (drafts.size > 0) event.preventDefault();
+});
+
+/**
+ * Edits `key`, whose version is `entry`; without a key it creates one in `folder`. It saves only
+ * over the version that the user has seen. The event `close` has the saved key, or nothing.
+ */
+class Editor extends Element {
+  static properties = {
+    key: { attribute: false },
+    folder: { attribute: false },
+    entry: { attribute: false },
+    problem: { state: true },
+    conflict: { state: true },
+    busy: { state: true },
+  };
+
+  /** @type {Draft} */
+  #draft = { format: 'text', text: '', crlf: false, name: '', base: null };
+
+  constructor() {
+    super();
+    this.key = '';
+    this.folder = '';
+    /** @type {Entry | null} */
+    this.entry = null;
+    this.problem = '';
+    /** @type {{theirs: Entry | null, view: unknown} | null} */
+    this.conflict = null;
+    this.busy = false;
+  }
+
+  willUpdate() {
+    if (this.hasUpdated) return;
+    const value = this.entry?.value ?? new Uint8Array();
+    const rest = { name: typed(this.folder), base: this.entry };
+    try {
+      this.#draft = drafts.get(draftId(this.key)) ?? { ...editable(value, formatOf(value)), ...rest };
+    } catch (error) {
+      this.#draft = { ...editable(value, 'hex'), ...rest };
+      this.problem = explain(error);
+    }
+  }
+
+  firstUpdated() {
+    /** @type {HTMLElement | null} */ (this.querySelector('input[name=key], textarea'))?.focus();
+  }
+
+  render() {
+    const { format, text, crlf, name, base } = this.#draft;
+    const overtaken = this.key && !this.busy && this.entry?.modified !== base?.modified;
+    return html`<form class="stack editor" @submit=${this.#submit} @keydown=${this.#shortcut}>
+      ${this.key
+        ? nothing
+        : html`<label class="field editor-name">
+            Key
+            <input name="key" class="mono" required autocomplete="off" autocapitalize="off" spellcheck="false" .value=${live(name)} @input=${this.#typeName} />
+            <span class="muted">Write a byte as \\xNN, and a backslash as \\\\.</span>
+          </label>`}
+      <div class="spread">
+        ${segmented('Format', FORMATS, format, (to) => this.#convert(/** @type {Format} */ (to)))}
+        <div class="row">
+          ${crlf ? html`<span class="muted">Line ends stay CRLF</span>` : nothing}
+          ${format === 'json' ? html`<button type="button" class="small" @click=${this.#indent}>Indent</button>` : nothing}
+        </div>
+      </div>
+      <textarea class="mono" aria-label="Value" autocapitalize="off" spellcheck="false" .value=${live(text)} @input=${this.#type}></textarea>
+      <div class="stack editor-notes" aria-live="polite">
+        ${this.problem ? notice('bad', this.problem) : nothing}
+        ${this.conflict
+          ? this.#conflict(this.conflict)
+          : overtaken
+            ? notice('warn', 'This key has changed since you began', 'Saving shows you the difference first.')
+            : nothing}
+      </div>
+      <div class="row">
+        <button class="primary" ?disabled=${this.busy}>${this.#action()}</button>
+        <button type="button" @click=${this.#cancel}>Cancel</button>
+        ${base && base.lease !== '0' && !this.conflict ? html`<span class="muted">The key stays on its lease.</span>` : nothing}
+      </div>
+    </form>`;
+  }
+
+  #action() {
+    if (!this.conflict) return this.key ? 'Save' : 'Create';
+    return this.conflict.theirs ? `Save over revision ${this.conflict.theirs.modified}` : 'Create it again';
+  }
+
+  /** @param {{theirs: Entry | null, view: unknown}} conflict */
+  #conflict({ theirs, view }) {
+    if (!theirs) {
+      return notice('warn', 'Not saved: the key has been deleted', 'Your text is kept. Created again, the key has no lease.');
+    }
+    const title = this.key ? 'Not saved: someone else has changed this key' : 'Not saved: this key exists';
+    const body = `Your text is kept. This is how it differs from revision ${theirs.modified}:`;
+    return html`${notice('warn', title, body)}${view}`;
+  }
+
+  /** @param {Partial<Draft>} change */
+  #edit(change) {
+    drafts.set(draftId(this.key), Object.assign(this.#draft, change));
+    this.problem = '';
+  }
+
+  /** @param {Event} event */
+  #type(event) {
+    this.#edit({ text: /** @type {HTMLTextAreaElement} */ (event.target).value });
+  }
+
+  /** @param {Event} event */
+  #typeName(event) {
+    this.#edit({ name: /** @type {HTMLInputElement} */ (event.target).value });
+    this.conflict = null;
+  }
+
+  /** @param {Format} format */
+  #convert(format) {
+    try {
+      Object.assign(this.#draft, editable(bytesOfEdited(this.#draft), format));
+      this.problem = '';
+    } catch (error) {
+      this.problem = explain(error);
+    }
+    this.requestUpdate();
+  }
+
+  #indent() {
+    const problem = jsonProblem(this.#draft.text);
+    if (problem) this.problem = `This is not JSON: ${problem}`;
+    else this.#edit({ text: indent(this.#draft.text) });
+    this.requestUpdate();
+  }
+
+  /** @param {KeyboardEvent} event */
+  #shortcut(event) {
+    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) this.querySelector('form')?.requestSubmit();
+  }
+
+  /** @param {Event} event */
+  async #submit(event) {
+    event.preventDefault();
+    if (this.busy) return;
+    this.busy = true;
+    this.problem = '';
+    try {
+      const problem = this.#draft.format === 'json' && jsonProblem(this.#draft.text);
+      if (problem) throw new Error(`This is not JSON: ${problem}. Choose Text to save it as it is.`);
+      await this.#save(this.key || fromTyped(this.#draft.name), bytesOfEdited(this.#draft));
+    } catch (error) {
+      this.problem = explain(error);
+    } finally {
+      this.busy = false;
+    }
+  }
+
+  /** @param {string} key @param {Uint8Array} value */
+  async #save(key, value) {
+    if (!this.key && !(await post('keys/summary', { key: btoa(key) }).then((may) => may.readable || !may.writable))) {
+      const body = html`You may write ${keyView(key, 200)} but not read it, so a value that it has is replaced unseen.`;
+      if (!(await confirm({ title: 'Write this key?', body, action: 'Write', danger: true }))) return;
+      await rpc('kv/put', { key: btoa(key), value: toBase64(value) });
+    } else {
+      const { done, current } = await save(key, value, this.conflict ? this.conflict.theirs : this.#draft.base);
+      // The same value is there if an earlier attempt has lost only its response.
+      if (!done && !(current && equal(current.value, value))) {
+        this.conflict = { theirs: current, view: current && diff(current.value, value) };
+        return;
+      }
+    }
+    toast('Saved', 'ok');
+    this.#close(key);
+  }
+
+  async #cancel() {
+    const question = { title: 'Discard your changes?', body: 'They have not been saved.', action: 'Discard', danger: true };
+    if (!hasDraft(this.key) || (await confirm(question))) this.#close('');
+  }
+
+  /** @param {string} saved */
+  #close(saved) {
+    drafts.delete(draftId(this.key));
+    this.dispatchEvent(new CustomEvent('close', { detail: saved }));
+  }
+}
+
+customElements.define('mc-editor', Editor);

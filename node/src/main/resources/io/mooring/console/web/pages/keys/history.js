@@ -1,0 +1,207 @@
+import { html, nothing } from 'lit';
+import { repeat } from 'lit/directives/repeat.js';
+import { explain, post } from '../../lib/api.js';
+import { Element } from '../../lib/element.js';
+import { size } from '../../lib/format.js';
+import { href } from '../../lib/router.js';
+import { confirm } from '../../ui/dialog.js';
+import { icon } from '../../ui/icons.js';
+import { badge, failure, loading, segmented } from '../../ui/parts.js';
+import { toast } from '../../ui/toast.js';
+import { diff } from './diff.js';
+import { keyView, placeOf } from './names.js';
+import { Latest, read, save } from './store.js';
+import { preview } from './value.js';
+
+/**
+ * A version of a key or its deletion.
+ * @typedef {import('./store.js').Preview & {revision: string, deleted?: boolean, version?: string, readAt?: string}} Change
+ */
+
+const NO_BYTES = new Uint8Array();
+
+/** One click loads about so many versions, in at most so many requests. */
+const PAGE_ROWS = 20;
+const PAGE_REQUESTS = 8;
+
+/** What a change did. @param {Change} change */
+export function changeBadge(change) {
+  if (change.deleted) return badge('Deleted', 'bad');
+  return change.version === '1' ? badge('Created', 'ok') : badge('Changed', 'info');
+}
+
+/**
+ * Writes an old value as a new version, after showing what that changes. Returns whether it has.
+ * @param {string} key
+ * @param {import('./store.js').Entry} old
+ */
+export async function restore(key, old) {
+  try {
+    const current = await read(key, {});
+    const effect = current ? 'The present value stays in the history.' : 'The key is created again, without a lease.';
+    const body = html`<div class="stack">
+      <p>${keyView(key, 200)} gets its value of revision ${old.modified}. ${effect}</p>
+      ${diff(current?.value ?? NO_BYTES, old.value)}
+    </div>`;
+    if (!(await confirm({ title: 'Restore this value?', body, action: 'Restore' }))) return false;
+    const { done } = await save(key, old.value, current);
+    toast(done ? 'Restored' : 'Not restored: someone else has just changed this key', done ? 'ok' : 'warn');
+    return done;
+  } catch (error) {
+    toast(`Not restored: ${explain(error)}`, 'bad');
+    return false;
+  }
+}
+
+/** The versions of a key, newest first. `entry` is the present one. */
+class History extends Element {
+  static properties = {
+    key: { attribute: false },
+    entry: { attribute: false },
+    writable: { attribute: false },
+    rows: { state: true },
+    next: { state: true },
+    error: { state: true },
+    open: { state: true },
+    against: { state: true },
+    shown: { state: true },
+  };
+
+  #listing = new Latest();
+  #comparing = new Latest();
+  #oldest = '1';
+
+  constructor() {
+    super();
+    this.key = '';
+    /** @type {import('./store.js').Entry | null} */
+    this.entry = null;
+    this.writable = false;
+    /** @type {Change[] | null} */
+    this.rows = null;
+    /** The revision at which the search for older versions continues; empty at the end. */
+    this.next = '';
+    /** @type {unknown} */
+    this.error = null;
+    /** The revision whose difference is shown; null until the first is chosen. @type {string | null} */
+    this.open = null;
+    this.against = 'previous';
+    /** @type {{entry: import('./store.js').Entry | null, view: unknown} | null} */
+    this.shown = null;
+  }
+
+  /** @param {import('lit').PropertyValues} changed */
+  updated(changed) {
+    if (changed.has('entry')) this.#load([], '0', Math.max(PAGE_ROWS, this.rows?.length ?? 0));
+  }
+
+  /** @param {Change[]} known @param {string} start @param {number} wanted */
+  async #load(known, start, wanted) {
+    await this.#listing.run(
+      this.signal,
+      async (signal) => {
+        let rows = known;
+        for (let from = start, requests = 0; from && rows.length < wanted && requests < PAGE_REQUESTS; requests++) {
+          const page = await post('keys/history', { key: btoa(this.key), from }, { signal });
+          this.rows = rows = [...rows, ...page.rows];
+          this.next = from = page.next ?? '';
+          this.#oldest = page.oldest;
+          this.error = null;
+          if (requests === 0 || this.open === null) this.#compare(this.open ?? rows.find((row) => !row.deleted)?.revision ?? null);
+        }
+      },
+      (error) => (this.error = error),
+    );
+    this.requestUpdate();
+  }
+
+  /** @param {string | null} revision */
+  #compare(revision) {
+    if (revision !== this.open) this.shown = null;
+    this.open = revision;
+    const row = this.rows?.find((one) => one.revision === revision);
+    if (!row) return;
+    this.#comparing.run(
+      this.signal,
+      async (signal) => {
+        const earlier = String(BigInt(row.revision) - 1n);
+        const compacted = row.version !== '1' && BigInt(earlier) < BigInt(this.#oldest);
+        const entry = await read(this.key, { revision: row.readAt, signal });
+        const value = entry?.value ?? NO_BYTES;
+        if (this.against === 'present') {
+          this.shown = { entry, view: diff(value, this.entry?.value ?? NO_BYTES) };
+        } else if (compacted) {
+          const note = html`<p class="muted">The version before this one has been compacted.</p>`;
+          this.shown = { entry, view: html`${note}<mc-value .bytes=${value}></mc-value>` };
+        } else {
+          const before = row.version === '1' ? null : await read(this.key, { revision: earlier, signal });
+          this.shown = { entry, view: diff(before?.value ?? NO_BYTES, value) };
+        }
+      },
+      (error) => (this.shown = { entry: null, view: failure(error) }),
+    );
+  }
+
+  render() {
+    if (!this.rows) return this.error ? failure(this.error) : loading();
+    const { rows } = this;
+    return html`${this.error ? failure(this.error) : nothing}
+      <ol class="history" aria-label="Versions">
+        ${repeat(rows, (row) => row.revision, (row) => this.#row(row))}
+        <li class="history-end muted">
+          ${this.next
+            ? html`Searched back to revision ${BigInt(this.next) + 1n}.
+                <button class="small" ?disabled=${this.#listing.busy} @click=${() => this.#load(rows, this.next, rows.length + PAGE_ROWS)}>
+                  Look further back
+                </button>`
+            : this.#oldest === '1'
+              ? rows.length > 0
+                ? 'This is the whole history of the key.'
+                : 'This key has never existed.'
+              : `The history ends here: compaction has removed what was before revision ${this.#oldest}.`}
+        </li>
+      </ol>`;
+  }
+
+  /** @param {Change} row */
+  #row(row) {
+    const title = html`<span class="num">Revision ${row.revision}</span>${changeBadge(row)}`;
+    if (row.deleted) return html`<li class="deleted"><div class="history-head">${title}</div></li>`;
+    const open = row.revision === this.open;
+    const present = row.revision === this.entry?.modified;
+    return html`<li class=${present ? 'present' : ''}>
+      <button class="history-head" aria-expanded=${open} @click=${() => this.#compare(open ? '' : row.revision)}>
+        ${title}${present ? badge('Present', 'accent') : nothing}${preview(row)}
+        <span class="muted num">${size(row.size ?? 0)}</span>${icon(open ? 'chevron-down' : 'chevron-right')}
+      </button>
+      ${open ? this.#details(row, present) : nothing}
+    </li>`;
+  }
+
+  /** @param {Change} row @param {boolean} present */
+  #details(row, present) {
+    const old = this.shown?.entry;
+    /** @type {[string, string][]} */
+    const sides = [
+      ['previous', 'What it changed'],
+      ['present', 'Changed since'],
+    ];
+    return html`<div class="stack history-details">
+      <div class="spread">
+        ${segmented('Comparison', sides, this.against, (against) => {
+          this.against = against;
+          this.#compare(this.open);
+        })}
+        <div class="row">
+          <a href=${href('keys', placeOf('key', this.key, row.readAt))}>Open this version</a>
+          ${old && this.writable && !present
+            ? html`<button class="small" @click=${() => restore(this.key, old)}>${icon('history')} Restore</button>`
+            : nothing}
+        </div>
+      </div>
+      ${this.shown?.view ?? loading()}
+    </div>`;
+  }
+}
+
+customElements.define('mc-history', History);

@@ -1,0 +1,44 @@
+import { html, nothing } from 'lit';
+import { keyed } from 'lit/directives/keyed.js';
+import { Page } from '../lib/element.js';
+import { href, navigate } from '../lib/router.js';
+import { pageHeader, searchBox } from '../ui/parts.js';
+import { fromTyped } from './keys/names.js';
+import './leases/lease.js';
+import './leases/lists.js';
+
+const TITLE = 'Leases, locks and elections';
+
+/**
+ * The page of leases, locks and elections. Its link names a `lease`, or a `lock` with its
+ * `permits`, or else the key `prefix` of the lists and whether `numbers` are part of names.
+ */
+class LeasesPage extends Page {
+  /** Changes some parameters; an empty one is removed. @param {Record<string, string>} change */
+  #go(change) {
+    const params = Object.entries({ ...Object.fromEntries(this.params), ...change }).filter(([, value]) => value);
+    navigate('leases', Object.fromEntries(params), { replace: true });
+  }
+
+  render() {
+    const lease = this.params.get('lease');
+    const lock = this.params.get('lock');
+    const back = pageHeader(TITLE, html`<a href=${href('leases', {})}>Back to all</a>`);
+    if (lease) return html`${back}${keyed(lease, html`<mc-lease .hex=${lease}></mc-lease>`)}`;
+    if (lock) {
+      const permits = Math.max(1, parseInt(this.params.get('permits') ?? '') || 1);
+      const change = (/** @type {CustomEvent<string>} */ event) => this.#go({ permits: event.detail });
+      return html`${back}${keyed(lock, html`<mc-queue .name=${fromTyped(lock)} .permits=${permits} @permits=${change}></mc-queue>`)}`;
+    }
+    const typed = this.params.get('prefix') ?? '';
+    const numbered = this.params.get('numbers') !== 'names';
+    const search = searchBox('Key prefix or lease id', typed, (prefix) => this.#go({ prefix }));
+    return html`${pageHeader(TITLE, 'Who holds, who waits, and what expires next', search)}
+      ${/^[\da-f]{1,16}$/i.test(typed)
+        ? html`<p class="lease-offer"><a href=${href('leases', { lease: typed })}>Open the lease <span class="mono">${typed}</span></a></p>`
+        : nothing}
+      <mc-lease-lists .start=${fromTyped(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? 'names' : '' })}></mc-lease-lists>`;
+  }
+}
+
+customElements.define('mc-leases-page', LeasesPage);

@@ -1,0 +1,129 @@
+import { html, nothing } from 'lit';
+import { Element } from '../../lib/element.js';
+import { count } from '../../lib/format.js';
+import { href } from '../../lib/router.js';
+import { icon } from '../../ui/icons.js';
+import { badge, empty, failure, loading, notice, table } from '../../ui/parts.js';
+import { keyLink, keyView, typed } from '../keys/names.js';
+import { preview } from '../keys/value.js';
+import { expiry, leaseLink, timed } from './parts.js';
+
+/** @typedef {import('./parts.js').Timed & import('../keys/store.js').Preview & {key: string, created: string}} Request */
+/** @typedef {{name: string, length: number, partial: boolean, requests: Request[]}} Queue the oldest request is first */
+
+/** Candidates put a value into their keys; a request for a lock has none. @param {Queue} queue */
+const isElection = (queue) => queue.requests.some((request) => request.size);
+
+/** @param {Queue} queue */
+const kindBadge = (queue) => (isElection(queue) ? badge('Election', 'accent') : badge('Lock', 'info'));
+
+/** @param {Queue} queue @param {number} index @param {number} permits */
+function place(queue, index, permits) {
+  if (queue.partial) return html`<span class="turn">Place unknown</span>`;
+  if (index >= permits) return html`<span class="turn"><span class="turn-number num">${index - permits + 1}</span> Waits</span>`;
+  return isElection(queue)
+    ? html`<span class="turn holds">${icon('crown')} Leads</span>`
+    : html`<span class="turn holds">${icon('lock')} Holds</span>`;
+}
+
+/** A queue in a list: its holder, and the first that wait. @param {Queue} queue @param {number} at */
+export function queueSummary(queue, at) {
+  const name = atob(queue.name);
+  const further = queue.length - queue.requests.length;
+  const link = href('leases', { lock: typed(name) });
+  return html`<li class="queue">
+    <div class="spread">
+      <h3><a class="key-link" href=${link}>${name ? keyView(name, 80) : 'No name'}</a></h3>
+      ${kindBadge(queue)}
+    </div>
+    <ol>
+      ${queue.requests.map(
+        (request, i) =>
+          html`<li>
+            ${place(queue, i, 1)}
+            <span class="queue-who">${request.size ? preview(request) : leaseLink(request)}</span>
+            ${expiry(request, at)}
+          </li>`,
+      )}
+    </ol>
+    ${further > 0 ? html`<a class="queue-more" href=${link}>${count(further)} more waiting</a>` : nothing}
+  </li>`;
+}
+
+/** The queue of the lock or election `name`. The event `permits` has the number that the user types. */
+class QueueDetails extends Element {
+  static properties = { name: { attribute: false }, permits: { attribute: false }, queue: { state: true }, error: { state: true } };
+
+  constructor() {
+    super();
+    this.name = '';
+    this.permits = 1;
+    /** @type {Queue & {at: number} | null} */
+    this.queue = null;
+    /** @type {unknown} */
+    this.error = null;
+  }
+
+  firstUpdated() {
+    this.poll(1000, async () => {
+      try {
+        this.queue = await timed('locks/one', { name: btoa(this.name) }, this.signal);
+        this.error = null;
+      } catch (error) {
+        this.error = error;
+      }
+    });
+  }
+
+  render() {
+    const { queue } = this;
+    return html`<section class="card" aria-labelledby="queue-name">
+      <header class="place">
+        <h2 id="queue-name" class="mono path">${keyView(this.name, 200)}</h2>
+        ${queue?.length ? kindBadge(queue) : nothing}
+        <div class="row place-actions">
+          ${queue && !isElection(queue)
+            ? html`<label class="row permits">
+                Permits, if it is a semaphore
+                <input type="number" min="1" .value=${String(this.permits)} @input=${this.#typePermits} />
+              </label>`
+            : nothing}
+          <a href=${href('keys', { prefix: typed(`${this.name}/`) })}>Show its keys</a>
+        </div>
+      </header>
+      ${this.error ? html`<div class="place-body">${failure(this.error)}</div>` : queue ? this.#requests(queue) : loading()}
+    </section>`;
+  }
+
+  /** @param {Event} event */
+  #typePermits(event) {
+    const { value } = /** @type {HTMLInputElement} */ (event.target);
+    if (/^[1-9]\d*$/.test(value)) this.dispatchEvent(new CustomEvent('permits', { detail: value }));
+  }
+
+  /** @param {Queue & {at: number}} queue */
+  #requests(queue) {
+    const partial = notice('warn', 'The order is not known', 'You may not read all keys of this queue, or they are too many.');
+    if (queue.length === 0) {
+      return queue.partial ? html`<div class="place-body">${partial}</div>` : empty('lock', 'Nobody holds it', 'No key is below this name.');
+    }
+    const further = queue.length - queue.requests.length;
+    /** @type {{title: string, cell: (request: Request) => unknown, numeric?: boolean, wide?: boolean, optional?: boolean}[]} */
+    const columns = [
+      { title: 'Turn', cell: (request) => place(queue, queue.requests.indexOf(request), this.permits) },
+      ...(isElection(queue) ? [{ title: 'Candidate', cell: preview }] : []),
+      { title: 'Lease', cell: leaseLink, optional: isElection(queue) },
+      { title: 'Key', cell: (request) => keyLink(atob(request.key), { below: `${this.name}/` }), wide: true, optional: true },
+      { title: 'Token', cell: (request) => request.created, numeric: true, optional: true },
+      { title: 'Expires in', cell: (request) => expiry(request, queue.at) },
+    ];
+    return html`${queue.partial ? html`<div class="place-body">${partial}</div>` : nothing}
+      ${table({ label: 'Requests', columns, rows: queue.requests, key: (/** @type {Request} */ request) => request.key })}
+      <p class="list-end muted">
+        ${further > 0 ? `${count(further)} more are waiting.` : nothing} The token is the revision at which a request was made.
+        Revoking a lease removes its requests.
+      </p>`;
+  }
+}
+
+customElements.define('mc-queue', QueueDetails);
