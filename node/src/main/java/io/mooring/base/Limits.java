@@ -210,6 +210,26 @@ public final class Limits {
   /** See {@link #WATCH_REVISION_BYTES}. */
   public static final int WATCH_REVISION_BYTES_HEAP_PART = 128;
 
+  // The catalogue of services
+
+  /** The catalogue. Beyond it further instances are left out, and it says that it is incomplete. */
+  public static final int CATALOGUE_BYTES_HEAP_PART = 8;
+
+  /** What the catalogue keeps of one instance or control key. A larger one is skipped. */
+  public static final int CATALOGUE_ENTRY_BYTES = 32 << 10;
+
+  /** Events that wait for the catalogue. Beyond it the catalogue reads its keys again instead. */
+  public static final long CATALOGUE_QUEUE_BYTES = 16L << 20;
+
+  /** The latest changes of instances. A stream that lags further is told to list again. */
+  public static final int CATALOGUE_CHANGES = 10_000;
+
+  /** Streams of the catalogue's changes. A further one gets "too many requests". */
+  public static final int CATALOGUE_STREAMS = 1_000;
+
+  /** Leases held by the expiry guard that the leader names. A list lacks the further ones. */
+  public static final int LISTED_HELD_LEASES = 50_000;
+
   // Writes
 
   /**

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param namesVersion grows whenever a service appears or disappears
  * @param controls the operators' control keys, by key
  * @param skipped the keys whose values do not decode, by key
+ * @param history the latest changes of instances
  * @param instanceCount instances of all services, of any status
  * @param bytes estimate of the heap that it takes
  * @param incomplete whether keys are left out because of the limit of memory
@@ -26,6 +27,7 @@ public record CatalogueView(
     long namesVersion,
     PersistentTree<Control> controls,
     PersistentTree<Skipped> skipped,
+    History history,
     long instanceCount,
     long bytes,
     boolean incomplete) {
@@ -39,6 +41,7 @@ public record CatalogueView(
           0,
           PersistentTree.empty(),
           PersistentTree.empty(),
+          History.EMPTY,
           0,
           0,
           false);

@@ -25,4 +25,10 @@ public record Control(
   public static String keyOf(String service, String id) {
     return PREFIX + service + "/" + id;
   }
+
+  /** Estimates the heap of its texts. */
+  public int sizeBytes() {
+    return 200
+        + 2 * (service.length() + id.length() + by.length() + reason.length() + time.length());
+  }
 }

@@ -1,7 +1,5 @@
 package io.mooring.registry;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.mooring.base.Check;
 import java.util.Arrays;
 import java.util.List;
@@ -100,19 +98,14 @@ public final class Instance {
     return layout;
   }
 
-  /**
-   * Returns its id within the service: the last segment of its key. Where that is a whole URL,
-   * which differs at each start of a Dubbo provider, it is the address.
-   */
+  /** Returns its id within the service: the last segment of its key, or its address. */
   public String id() {
-    if (source.layout() == Layout.DUBBO) {
-      return endpoint().address();
-    }
-    int start = key.length;
-    while (start > 0 && key[start - 1] != '/') {
-      start--;
-    }
-    return new String(key, start, key.length - start, UTF_8);
+    return source.idIsAddress() ? endpoint().address() : KeyNames.lastSegment(key);
+  }
+
+  /** Returns whether its own program obeys its control key, as the Java client does. */
+  public boolean ownerObeys() {
+    return layout == Layout.MOORING;
   }
 
   /** Returns the lease of its key, or 0. */
@@ -204,7 +197,7 @@ public final class Instance {
   }
 
   /** Estimates the heap that it takes in the catalogue. */
-  int sizeBytes() {
+  public int sizeBytes() {
     return FIXED_BYTES + key.length + details.length;
   }
 }

@@ -26,4 +26,12 @@ public record Source(Layout layout, String prefix) {
           new Source(Layout.HERTZ, "hertz/registry-etcd/"),
           new Source(Layout.DUBBO, "/dubbo/"),
           new Source(Layout.SKYDNS, "/skydns/"));
+
+  /**
+   * Returns whether instances are known by their address, and not by the end of their key. That of
+   * Dubbo has the time of its start, and that of go-zero its lease, so a drain would not last.
+   */
+  boolean idIsAddress() {
+    return layout == Layout.DUBBO || layout == Layout.GO_ZERO;
+  }
 }

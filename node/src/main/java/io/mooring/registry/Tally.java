@@ -20,13 +20,6 @@ public final class Tally {
     this.byLayout = byLayout;
   }
 
-  /** Counts some instances. */
-  public static Tally of(Iterable<Instance> instances) {
-    Tally tally = new Tally();
-    instances.forEach(instance -> tally.add(instance, 1));
-    return tally;
-  }
-
   Tally copy() {
     return new Tally(byStatus.clone(), byLayout.clone());
   }

@@ -145,6 +145,10 @@ class PersistentTreeTest {
     assertEntry(one.tree.first(), one.model.firstEntry());
     assertEntry(one.tree.last(), one.model.lastEntry());
     assertThat(one.tree.rank(key)).isEqualTo(one.model.headMap(key, false).size());
+    if (one.model.ceilingKey(key) != null) {
+      assertThat(one.tree.valueAt(one.tree.rank(key)))
+          .isEqualTo(one.model.ceilingEntry(key).getValue());
+    }
     if (Arrays.compareUnsigned(key, other) <= 0) {
       NavigableMap<byte[], Integer> range = one.model.subMap(key, true, other, false);
       assertThat(one.tree.count(key, other)).isEqualTo(range.size());
