@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -265,6 +266,12 @@ final class ExpiryGuard {
       lookups().addRoutine(lease);
     }
     return held;
+  }
+
+  /** Returns the slots of the leases that run out; none unless a group is held. */
+  IntStream mayBeHeld() {
+    return IntStream.range(0, meter.held == 0 ? 0 : runningOut.size())
+        .filter(slot -> runningOut.get(slot) != null);
   }
 
   /** Returns when a lease expires even if its group is held. */

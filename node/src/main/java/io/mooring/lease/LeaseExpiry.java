@@ -5,6 +5,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
+import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
@@ -237,6 +238,19 @@ public final class LeaseExpiry implements LeaseSink {
         loop.execute(() -> readSome(next));
       }
     }
+  }
+
+  /**
+   * Finds the leases that the expiry guard keeps past their deadline, without a proof of
+   * leadership.
+   *
+   * @param caller the event loop on which the future completes
+   * @return at most {@link Limits#LISTED_HELD_LEASES} ids; empty unless this member leads
+   */
+  public Future<long[]> held(Loop caller) {
+    Promise<long[]> ids = caller.promise();
+    loop.execute(() -> ids.complete(lessor.held(Limits.LISTED_HELD_LEASES)));
+    return ids.future();
   }
 
   /**

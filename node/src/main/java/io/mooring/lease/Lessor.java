@@ -332,6 +332,17 @@ final class Lessor {
     return remainingNs < 0 && isHeld(slot, nowNs) ? 0 : remainingNs;
   }
 
+  /** Returns the ids of leases that the guard keeps past their deadline, up to a limit. */
+  long[] held(int limit) {
+    long nowNs = loop.nowNs();
+    return guard
+        .mayBeHeld()
+        .filter(slot -> queue.deadlineNs(slot) - nowNs < 0 && isHeld(slot, nowNs))
+        .limit(limit)
+        .mapToLong(queue::id)
+        .toArray();
+  }
+
   /** Returns whether a lease that is past its deadline is kept by the guard. */
   private boolean isHeld(int slot, long nowNs) {
     return !queue.has(slot, REVOKING) && guard.holds(slot, nowNs);

@@ -1,0 +1,52 @@
+package io.mooring.console;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.raft.Consensus;
+import io.mooring.service.CallContext;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+
+/** The inquiry for the leases that the expiry guard holds, which only the leader knows. */
+public final class HeldLeases {
+
+  private static final String TOPIC = "held-leases";
+  private static final long WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Inquiries inquiries;
+  private final Consensus consensus;
+
+  /** Adds the topic to the inquiries of a member. */
+  HeldLeases(Inquiries inquiries, Consensus consensus, LeaseExpiry leases) {
+    this.inquiries = inquiries;
+    this.consensus = consensus;
+    inquiries.answer(
+        TOPIC,
+        Need.USER,
+        (context, arguments) -> leases.held(context.loop()).map(HeldLeases::toJson));
+  }
+
+  private static JsonObject toJson(long[] ids) {
+    return new JsonObject().put("ids", new JsonArray(LongStream.of(ids).boxed().toList()));
+  }
+
+  /** Asks the leader once; see {@link LeaseExpiry#held}. Fails without an answer in a second. */
+  public Future<long[]> ask(CallContext call) {
+    long leaderId = consensus.status().leaderId();
+    if (leaderId == 0) {
+      return Future.failedFuture(EtcdError.NO_LEADER.exception());
+    }
+    CallContext context =
+        new CallContext(call.loop(), call.loop().nowNs() + WAIT_NS, call.credentials(), false);
+    return inquiries
+        .ask(context, leaderId, TOPIC, new JsonObject())
+        .map(
+            it ->
+                it.getJsonArray("ids").stream()
+                    .mapToLong(id -> ((Number) id).longValue())
+                    .toArray());
+  }
+}
