@@ -150,6 +150,17 @@
 # history kept: hours or a duration (periodic), revisions (revision); 0: all
 #auto-compaction-retention: 0
 
+# Catalogue of services
+
+# decode registered services, see /catalogue/v1/
+#catalogue: true
+
+# further prefixes as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc
+#catalogue-prefixes:
+
+# heap for the catalogue; 0: 1/8 of the heap
+#catalogue-max-bytes: 0
+
 # Logging and metrics
 
 # debug, info, warn, error, dpanic, panic or fatal; changes take effect within seconds

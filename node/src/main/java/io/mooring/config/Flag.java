@@ -53,6 +53,7 @@ public record Flag(
     CLUSTER("Cluster"),
     LIMITS("Limits"),
     COMPACTION("Compaction"),
+    CATALOGUE("Catalogue of services"),
     LOGGING("Logging and metrics"),
     SECURITY("Security"),
     OTHER("Other");

@@ -28,6 +28,7 @@ public final class FlagCatalogue {
     discovery();
     limits();
     compaction();
+    catalogue();
     logging();
     security();
     other();
@@ -242,6 +243,17 @@ public final class FlagCatalogue {
     noted("compaction-sleep-interval", Kind.DURATION, "0s", "slices are bounded by time");
     noted("corrupt-check-time", Kind.DURATION, "0s", "members always check each other");
     noted("compact-hash-check-time", Kind.DURATION, "1m0s", "members always check each other");
+  }
+
+  private void catalogue() {
+    group = Group.CATALOGUE;
+    honoured("catalogue", Kind.SWITCH, "true", "decode registered services, see /catalogue/v1/");
+    honoured(
+        "catalogue-prefixes",
+        Kind.LIST,
+        "",
+        "further prefixes as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc");
+    honoured("catalogue-max-bytes", Kind.BYTES, "0", "heap for the catalogue; 0: 1/8 of the heap");
   }
 
   private void logging() {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param keepalive pings between clients and the server
  * @param timing intervals of Raft and of watches
  * @param compaction automatic compaction
+ * @param catalogue the catalogue of services
  * @param http the JSON gateway, the console, and what browsers may do
  * @param auth passwords and tokens of users
  * @param logs log output and metrics
@@ -46,6 +47,7 @@ public record NodeConfig(
     Keepalive keepalive,
     Timing timing,
     Compaction compaction,
+    CatalogueSettings catalogue,
     Http http,
     Auth auth,
     Logs logs,
@@ -76,6 +78,7 @@ public record NodeConfig(
         Keepalive.read(settings),
         Timing.read(settings),
         Compaction.read(settings),
+        CatalogueSettings.read(settings),
         Http.read(settings),
         AuthSettings.read(settings),
         LogSettings.read(settings),
@@ -190,6 +193,7 @@ public record NodeConfig(
         keepalive,
         timing,
         compaction,
+        catalogue,
         http,
         auth,
         logs,

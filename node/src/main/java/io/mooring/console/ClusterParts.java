@@ -11,6 +11,7 @@ public final class ClusterParts {
   private final Inquiries inquiries;
   private final MemberLinks links;
   private final Expiries expiries;
+  private final HeldLeases heldLeases;
   private final BackupTickets tickets = new BackupTickets();
 
   /**
@@ -28,6 +29,7 @@ public final class ClusterParts {
     this.expiries = new Expiries(inquiries, consensus, leases);
     this.inquiries = inquiries;
     this.links = figures.links();
+    this.heldLeases = new HeldLeases(inquiries, consensus, leases);
     figures.addTo(inquiries);
     activity.addTo(inquiries);
     LeaderRoutes.answer(inquiries, maintenance);
@@ -36,6 +38,11 @@ public final class ClusterParts {
   /** The way to ask any member. */
   public Inquiries inquiries() {
     return inquiries;
+  }
+
+  /** The way to ask the leader which leases the expiry guard holds. */
+  public HeldLeases heldLeases() {
+    return heldLeases;
   }
 
   MemberLinks links() {

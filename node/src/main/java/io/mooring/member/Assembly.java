@@ -9,6 +9,7 @@ import io.mooring.auth.Logins;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
+import io.mooring.config.CatalogueSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
 import io.mooring.lease.LeaseVerticle;
@@ -22,6 +23,7 @@ import io.mooring.net.http.ClientListener.Traffic;
 import io.mooring.net.http.ClientServer;
 import io.mooring.net.http.OptionalTls;
 import io.mooring.read.Readers;
+import io.mooring.registry.Catalogue;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.time.Instant;
@@ -43,7 +45,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link LeaseVerticle}: the log reports whether there is a leader;
  *   <li>the metrics URLs: a monitor sees a member that runs and is not healthy yet, as with etcd;
  *   <li>the member waits for the end of the replay, for which it may need a quorum;
- *   <li>it publishes its name and client URLs to the cluster;
+ *   <li>the {@link Catalogue} begins to read its keys, in the background;
+ *   <li>the member publishes its name and client URLs to the cluster;
  *   <li>the lease clock and the other {@link BackgroundTasks} start;
  *   <li>the member answers requests of other members to the leader;
  *   <li>{@link ClientServer}: it listens for clients.
@@ -108,7 +111,9 @@ final class Assembly {
 
     Logins logins = startLogins(readers, background.loop()::nowNs);
     undo.push(logins::close);
-    ClientApi api = new ClientApi(core, background, readers, calls, logins);
+    Catalogue catalogue = newCatalogue();
+    undo.push(catalogue::close);
+    ClientApi api = new ClientApi(core, background, readers, calls, logins, catalogue);
     InternalListeners metrics =
         Futures.await(
             InternalListeners.start(
@@ -122,6 +127,9 @@ final class Assembly {
 
     core.awaitServing();
     core.apply().sendTokensTo(logins.tokens()::issued); // not the old ones of the replay
+    if (config.catalogue().enabled()) {
+      catalogue.start(core.apply()::addEventSink);
+    }
     publish();
     background.serve(core.apply()::addLeaseSink);
     core.network().leaderRequests().open(core.raft(), background.leases(), api.clusterService());
@@ -136,7 +144,16 @@ final class Assembly {
                 api::handlersOf),
             "listening for clients");
     loops.connections().limit(clients.ports(), core.resources());
-    return new Node(core, readers, tasks, stopBackground, closeMetrics, logins, clients);
+    return new Node(core, readers, tasks, stopBackground, closeMetrics, logins, catalogue, clients);
+  }
+
+  private Catalogue newCatalogue() {
+    CatalogueSettings settings = config.catalogue();
+    return new Catalogue(
+        new Catalogue.Settings(settings.sources(), settings.maxBytes(core.resources())),
+        core.apply()::view,
+        System::currentTimeMillis,
+        core.threadPrefix() + "catalogue");
   }
 
   private Logins startLogins(Readers readers, LongSupplier nowNs) {

@@ -16,6 +16,7 @@ import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseVerticle;
+import io.mooring.metrics.CatalogueMetrics;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
 import io.mooring.metrics.LeaseMetrics;
@@ -24,6 +25,8 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.RequestMetrics;
 import io.mooring.metrics.StoreMetrics;
 import io.mooring.metrics.WatchMetrics;
+import io.mooring.net.catalogue.CatalogueApi;
+import io.mooring.net.catalogue.CatalogueRoutes;
 import io.mooring.net.gateway.JsonGateway;
 import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcHandler;
@@ -42,6 +45,7 @@ import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.RevisionLimit;
 import io.mooring.read.StoreCapacity;
+import io.mooring.registry.Catalogue;
 import io.mooring.service.ClusterService;
 import io.mooring.service.DebugVariables;
 import io.mooring.service.LeaseService;
@@ -66,6 +70,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +90,8 @@ final class ClientApi {
   private final ServiceFactory.Administration administration;
   private final RequestBudget requests;
   private final GrpcStats grpcStats;
+  private final Catalogue catalogue;
+  private final AtomicInteger catalogueStreams = new AtomicInteger();
   private final Traffic traffic;
   private final Assets consoleFiles;
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
@@ -106,8 +113,10 @@ final class ClientApi {
       LeaseVerticle background,
       Readers readers,
       GrpcStats grpcStats,
-      Logins logins) {
+      Logins logins,
+      Catalogue catalogue) {
     this.core = core;
+    this.catalogue = catalogue;
     this.vertx = core.loops().vertx();
     this.member = core.info();
     this.timing = core.config().timing();
@@ -136,6 +145,7 @@ final class ClientApi {
     StoreMetrics.registerScans(metrics, administration.scans().meter());
     WatchMetrics.register(metrics, hubs);
     LeaseMetrics.registerClock(metrics, background.leases().meter());
+    CatalogueMetrics.register(metrics, catalogue, catalogueStreams::get);
     ProcessMetrics.register(metrics, delays);
   }
 
@@ -157,16 +167,29 @@ final class ClientApi {
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
     return new ClientHandlers(
-        grpc, new HttpRouter(vertx, router -> addRoutes(router, loop, grpc, own)));
+        grpc, new HttpRouter(vertx, router -> addRoutes(router, loop, grpc, hub, own)));
   }
 
   private void addRoutes(
-      Router router, VertxLoop loop, GrpcHandler grpc, ServiceFactory.Services own) {
+      Router router, VertxLoop loop, GrpcHandler grpc, WatchHub hub, ServiceFactory.Services own) {
     NodeConfig.Http http = core.config().http();
     router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     if (http.gateway()) {
       new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }
+    Supplier<CatalogueApi> catalogueApi =
+        () ->
+            new CatalogueApi(
+                loop,
+                new CatalogueApi.Shared(
+                    catalogue,
+                    readers,
+                    System::currentTimeMillis,
+                    call -> clusterParts().heldLeases().ask(call),
+                    catalogueStreams),
+                services.catalogueService(hub, own),
+                grpc.calls());
+    new CatalogueRoutes(loop, core.config().catalogue().enabled(), catalogueApi).addTo(router);
     if (http.console()) {
       new Console(
               new Console.Parts(loop, member, consensus, own, readers, traffic, clusterParts()),

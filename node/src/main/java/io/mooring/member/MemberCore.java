@@ -306,6 +306,11 @@ public final class MemberCore {
     return host.resources();
   }
 
+  /** Begins the names of the member's threads. */
+  String threadPrefix() {
+    return host.threadPrefix();
+  }
+
   Hooks hooks() {
     return host.hooks();
   }

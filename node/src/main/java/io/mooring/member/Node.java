@@ -17,6 +17,7 @@ import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ClientServer;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.Readers;
+import io.mooring.registry.Catalogue;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -38,6 +39,7 @@ public final class Node implements AutoCloseable {
   private final Runnable stopBackground;
   private final Runnable closeMetrics;
   private final Logins logins;
+  private final Catalogue catalogue;
   private final ClientServer clients;
   private boolean closed;
 
@@ -49,6 +51,7 @@ public final class Node implements AutoCloseable {
       Runnable stopBackground,
       Runnable closeMetrics,
       Logins logins,
+      Catalogue catalogue,
       ClientServer clients) {
     this.core = core;
     this.readers = readers;
@@ -56,6 +59,7 @@ public final class Node implements AutoCloseable {
     this.stopBackground = stopBackground;
     this.closeMetrics = closeMetrics;
     this.logins = logins;
+    this.catalogue = catalogue;
     this.clients = clients;
   }
 
@@ -169,6 +173,7 @@ public final class Node implements AutoCloseable {
             "closing the client listeners",
             () -> Futures.await(clients.stop(), "closing the client listeners"))
         .then("ending the threads for logins", logins::close)
+        .then("closing the catalogue", catalogue::close)
         .then("closing the metrics listeners", closeMetrics)
         .then("stopping the periodic tasks", stopBackground)
         .then("transferring leadership", handOver)

@@ -202,6 +202,16 @@ public final class ServiceFactory {
         administration.scans());
   }
 
+  /** Creates what the catalogue's API needs on the loop of a hub. */
+  public CatalogueService catalogueService(WatchHub hub, Services services) {
+    return new CatalogueService(
+        member.memberId(),
+        consensus,
+        services.access(),
+        new LocalClient(consensus, services.access(), services.kv(), services.lease(), hub),
+        new LeaseClient(hub.loop(), leaderRouter, cluster.leases()));
+  }
+
   /** Creates the service Cluster alone. */
   public ClusterService clusterService(Core core, Administration administration) {
     return new ClusterService(

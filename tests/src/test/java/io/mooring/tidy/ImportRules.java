@@ -45,7 +45,7 @@ final class ImportRules {
       member.datadir   member.listeners   metrics
 
       # serving clients
-      console
+      console   net.catalogue
       net.http   net.gateway
       net.grpc
       service

@@ -10,6 +10,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.GrpcRoutes.Route;
 import io.mooring.service.CallContext;
 import io.mooring.service.Credentials;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -36,6 +37,7 @@ public final class CallDispatcher {
   /** Open calls that end by themselves. */
   private int finiteCallCount;
 
+  private final List<Runnable> drainListeners = new ArrayList<>();
   private boolean draining;
 
   CallDispatcher(
@@ -100,7 +102,16 @@ public final class CallDispatcher {
    */
   void drain() {
     draining = true;
+    drainListeners.forEach(Runnable::run);
     endStreamsIfDrained();
+  }
+
+  /** Runs a listener when the member stops, for streams that are no calls; at once if it has. */
+  public void whenDraining(Runnable listener) {
+    drainListeners.add(listener);
+    if (draining) {
+      listener.run();
+    }
   }
 
   void opened(Call<?> call) {

@@ -1,0 +1,77 @@
+package io.mooring.config;
+
+import io.mooring.base.Limits;
+import io.mooring.base.Resources;
+import io.mooring.registry.Layout;
+import io.mooring.registry.Source;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The settings of the catalogue of services.
+ *
+ * @param sources the default prefixes, and those that the operator has added
+ * @param maxBytes limit of its heap; 0 for a part of the member's heap
+ */
+public record CatalogueSettings(boolean enabled, List<Source> sources, long maxBytes) {
+
+  private static final long MIN_BYTES = 64 << 10;
+
+  /** The Java client has fixed prefixes, so its layout is at no other. */
+  private static final List<String> LAYOUTS =
+      Stream.of(Layout.values()).filter(it -> it != Layout.MOORING).map(Layout::text).toList();
+
+  static CatalogueSettings read(Settings settings) {
+    Setting limit = settings.get("catalogue-max-bytes");
+    long maxBytes = limit.number(0, Long.MAX_VALUE);
+    if (maxBytes > 0 && maxBytes < MIN_BYTES) {
+      throw limit.refuse("must be at least 64KiB, or 0 for 1/8 of the heap");
+    }
+    return new CatalogueSettings(
+        settings.get("catalogue").isTrue(), sources(settings.get("catalogue-prefixes")), maxBytes);
+  }
+
+  private static List<Source> sources(Setting setting) {
+    List<Source> sources = new ArrayList<>(Source.DEFAULTS);
+    for (String entry : setting.list()) {
+      Source added = source(setting, entry);
+      for (Source other : sources) {
+        if (other.prefix().equals(added.prefix()) && other.layout() != added.layout()) {
+          throw setting.refuse(added.prefix() + " already has the layout " + other.layout().text());
+        }
+      }
+      if (!sources.contains(added)) {
+        sources.add(added);
+      }
+    }
+    return List.copyOf(sources);
+  }
+
+  private static Source source(Setting setting, String entry) {
+    String[] parts = entry.split("=", 2);
+    if (parts.length < 2) {
+      throw setting.refuse("each entry must be LAYOUT=PREFIX, such as go-zero=user.rpc");
+    }
+    Layout layout = Layout.named(parts[0]);
+    if (layout == null || layout == Layout.MOORING) {
+      throw setting.refuse(
+          "a layout must be one of "
+              + String.join(", ", LAYOUTS)
+              + Nearest.hint(parts[0], LAYOUTS, ""));
+    }
+    String prefix = parts[1].endsWith("/") ? parts[1] : parts[1] + "/";
+    if (prefix.equals("/") || prefix.endsWith("//")) {
+      throw setting.refuse("a prefix must end with a name, such as /rpc or user.rpc");
+    }
+    if (prefix.startsWith("/mooring/registry/")) {
+      throw setting.refuse("/mooring/registry/ is reserved for the Java client's registry");
+    }
+    return new Source(layout, prefix);
+  }
+
+  /** Returns the limit of the catalogue's heap in a member with these resources. */
+  public long maxBytes(Resources resources) {
+    return maxBytes > 0 ? maxBytes : resources.ofHeap(Limits.CATALOGUE_BYTES_HEAP_PART);
+  }
+}

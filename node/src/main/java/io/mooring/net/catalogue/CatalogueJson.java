@@ -1,0 +1,147 @@
+package io.mooring.net.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.mooring.machine.lease.Lease;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.registry.CatalogueView;
+import io.mooring.registry.Change;
+import io.mooring.registry.Control;
+import io.mooring.registry.Endpoint;
+import io.mooring.registry.Instance;
+import io.mooring.registry.Layout;
+import io.mooring.registry.Service;
+import io.mooring.registry.Skipped;
+import io.mooring.registry.Status;
+import io.mooring.registry.Tally;
+import io.mooring.service.CatalogueService.Reader;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the JSON of the API for one reader, who sees only the control keys that it may read. */
+final class CatalogueJson {
+
+  private final Reader reader;
+  private final Map<Long, Long> remainingNs;
+
+  CatalogueJson(Reader reader) {
+    this(reader, Map.of());
+  }
+
+  /** Creates a writer that knows the remaining time of some leases, by their ids. */
+  CatalogueJson(Reader reader, Map<Long, Long> remainingNs) {
+    this.reader = reader;
+    this.remainingNs = remainingNs;
+  }
+
+  static JsonObject header(CatalogueView view) {
+    return new JsonObject().put("revision", view.revision()).put("incomplete", view.incomplete());
+  }
+
+  static JsonObject service(String name, Tally tally) {
+    return new JsonObject()
+        .put("name", name)
+        .put("instances", tally.total())
+        .put("up", tally.with(Status.UP))
+        .put("starting", tally.with(Status.STARTING))
+        .put("down", tally.with(Status.DOWN))
+        .put("drained", tally.with(Status.DRAINED))
+        .put("frameworks", new JsonArray(tally.layouts().stream().map(Layout::text).toList()));
+  }
+
+  JsonObject instance(String service, Instance instance) {
+    Endpoint main = instance.endpoint();
+    Control control = instance.control();
+    return new JsonObject()
+        .put("service", service)
+        .put("id", instance.id())
+        .put("key", new String(instance.key(), UTF_8))
+        .put("framework", instance.layout().text())
+        .put("status", instance.status().name())
+        .put("address", main.address())
+        .put("host", main.host())
+        .put("port", main.port())
+        .put("endpoints", new JsonArray(instance.urls()))
+        .put("version", instance.version())
+        .put("weight", instance.weight())
+        .put("priority", instance.priority())
+        .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
+        .put("modRevision", instance.modRevision())
+        .put("lease", lease(instance.leaseId()))
+        .put("ownerObeys", instance.ownerObeys())
+        .put("control", control != null && mayRead(control) ? control(control, false) : null);
+  }
+
+  private boolean mayRead(Control control) {
+    byte[] key = Control.keyOf(control.service(), control.id()).getBytes(UTF_8);
+    return reader.mayRead(new KeyRange(key, null, true));
+  }
+
+  private @Nullable JsonObject lease(long id) {
+    if (id == 0) {
+      return null;
+    }
+    Lease lease = reader.view().leases().get(id);
+    JsonObject json =
+        new JsonObject()
+            .put("id", String.format("%016x", id))
+            .put("ttlSeconds", lease == null ? null : lease.ttlSeconds());
+    Long ns = remainingNs.get(id);
+    if (ns != null) {
+      // The leader reports exactly 0 for a held lease, and less for one that it is revoking.
+      json.put("remainingMs", Math.max(0, TimeUnit.NANOSECONDS.toMillis(ns))).put("held", ns == 0);
+    }
+    return json;
+  }
+
+  JsonObject change(Change change) {
+    Instance before = change.before();
+    JsonObject json =
+        new JsonObject()
+            .put("type", before == null ? "arrived" : change.after() == null ? "left" : "changed")
+            .put("time", Instant.ofEpochMilli(change.unixMs()).toString())
+            .put("revision", change.revision())
+            .put("instance", instance(change.service(), change.instance()));
+    return before != null && change.after() != null
+        ? json.put("previous", instance(change.service(), before))
+        : json;
+  }
+
+  static JsonObject control(Control control, boolean orphaned) {
+    return new JsonObject()
+        .put("service", control.service())
+        .put("id", control.id())
+        .put("key", Control.keyOf(control.service(), control.id()))
+        .put("drain", control.drain())
+        .put("weight", control.weight() == 0 ? null : control.weight())
+        .put("by", control.by())
+        .put("reason", control.reason())
+        .put("time", control.time())
+        .put("modRevision", control.modRevision())
+        .put("orphaned", orphaned);
+  }
+
+  /** Returns whether the reader sees no instance to which a control key applies. */
+  boolean isOrphaned(CatalogueView view, Control control) {
+    Service service = view.service(control.service());
+    return service == null
+        || service.withId(control.id()).stream()
+            .noneMatch(instance -> reader.mayRead(new KeyRange(instance.key(), null, true)));
+  }
+
+  static JsonObject skipped(byte[] key, Skipped entry) {
+    ByteString bytes = ByteString.copyFrom(key);
+    return new JsonObject()
+        .put("key", bytes.isValidUtf8() ? bytes.toStringUtf8() : TextFormat.escapeBytes(bytes))
+        .put("framework", entry.source().layout().text())
+        .put("reason", entry.reason())
+        .put("modRevision", entry.modRevision());
+  }
+}

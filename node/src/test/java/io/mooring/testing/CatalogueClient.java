@@ -1,0 +1,150 @@
+package io.mooring.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.json.JsonObject;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * Calls the JSON API of a member's catalogue, and writes keys through its gateway. JSON may have
+ * single quotes.
+ *
+ * @param headers names and values for each request
+ */
+public record CatalogueClient(int port, List<String> headers) {
+
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  public CatalogueClient(int port) {
+    this(port, List.of("Content-Type", "application/json"));
+  }
+
+  public CatalogueClient with(String header, String value) {
+    List<String> all = new ArrayList<>(headers);
+    all.addAll(List.of(header, value));
+    return new CatalogueClient(port, all);
+  }
+
+  /** Sends a request such as {@code GET services}, and returns when the response has begun. */
+  public HttpResponse<InputStream> open(String line, String body) {
+    String[] words = line.split(" ", 2);
+    String path = words[1].startsWith("/") ? words[1] : "/catalogue/v1/" + words[1];
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+            .timeout(Duration.ofSeconds(30))
+            .method(words[0], HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
+    for (int i = 0; i < headers.size(); i += 2) {
+      request.setHeader(headers.get(i), headers.get(i + 1));
+    }
+    return HTTP.sendAsync(request.build(), BodyHandlers.ofInputStream()).join();
+  }
+
+  /** Returns the status and the first line of a response. */
+  public String outcome(String line, String body) {
+    HttpResponse<InputStream> response = open(line, body);
+    try (Lines lines = new Lines(response)) {
+      return response.statusCode() + " " + lines.next().encode();
+    }
+  }
+
+  /** Sends a request that must succeed. */
+  public JsonObject call(String line, String body) {
+    String outcome = outcome(line, body);
+    assertThat(outcome).as(line).startsWith("200 ");
+    return new JsonObject(outcome.substring(4));
+  }
+
+  public JsonObject get(String path) {
+    return call("GET " + path, "");
+  }
+
+  /** Returns one field of each item of a list. */
+  public List<Object> each(String path, String field) {
+    return get(path).getJsonArray(path.split("\\?", 2)[0]).stream()
+        .map(item -> ((JsonObject) item).getValue(field))
+        .toList();
+  }
+
+  public Lines watch(String query) {
+    return new Lines(open("GET watch?" + query, ""));
+  }
+
+  public JsonObject rpc(String path, String json) {
+    return call("POST /v3/" + path, json);
+  }
+
+  public void put(String key, String value, long lease) {
+    String json = "{'key':'%s','value':'%s','lease':%d}";
+    rpc("kv/put", json.formatted(base64(key), base64(value.replace('\'', '"')), lease));
+  }
+
+  /** Registers an instance in the layout of Kratos. */
+  public void register(String service, String id, String zone, long lease) {
+    String value = "{'metadata':{'zone':'%s'},'endpoints':['grpc://10.0.0.1:9000']}";
+    put("/microservices/" + service + "/" + id, value.formatted(zone), lease);
+  }
+
+  public void delete(String key) {
+    rpc("kv/deleterange", "{'key':'" + base64(key) + "'}");
+  }
+
+  public static String base64(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
+  }
+
+  /** The lines of a response. */
+  public static final class Lines implements AutoCloseable {
+
+    private final BufferedReader text;
+
+    Lines(HttpResponse<InputStream> response) {
+      text = new BufferedReader(new InputStreamReader(response.body(), UTF_8));
+    }
+
+    public JsonObject next() {
+      try {
+        String line = text.readLine();
+        assertThat(line).as("a further line").isNotNull();
+        return new JsonObject(line);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    /** Returns the type of the next line that is no progress, and the id of its instance. */
+    public String nextChange() {
+      for (int progress = 0; progress < 5; progress++) {
+        JsonObject line = next();
+        JsonObject instance = line.getJsonObject("instance");
+        if (!line.getString("type").equals("progress")) {
+          return line.getString("type") + (instance == null ? "" : " " + instance.getString("id"));
+        }
+      }
+      throw new AssertionError("no change has come");
+    }
+
+    @Override
+    public void close() {
+      try {
+        text.close();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+}
