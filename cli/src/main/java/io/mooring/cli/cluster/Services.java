@@ -1,9 +1,14 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.registry.Control;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -14,12 +19,15 @@ import java.util.stream.IntStream;
 
 /**
  * The services of the demo, in the client's registry. Every 10 s the oldest instance leaves, and a
- * new one of its service is registered.
+ * new one of its service is registered. A drained instance, and some in the layouts of other
+ * frameworks, stay as they are.
  */
 final class Services implements AutoCloseable {
 
   private static final List<String> NAMES =
       List.of("cart", "catalog", "checkout", "payment", "search");
+  private static final List<String> TEAMS =
+      List.of("shop", "shop", "orders", "billing", "discovery");
   private static final int INSTANCES = 2 * NAMES.size();
   private static final long CHANGE_NS = TimeUnit.SECONDS.toNanos(10);
 
@@ -36,17 +44,64 @@ final class Services implements AutoCloseable {
     List<CompletableFuture<Registration>> first =
         IntStream.range(0, INSTANCES).mapToObj(this::register).toList();
     first.forEach(registering -> registrations.add(cluster.await(registering)));
+    registerDrained();
+    registerForeign(cluster.await(cluster.client().openSession(Duration.ofSeconds(30))).leaseId());
     replaceOldestLater(INSTANCES);
   }
 
+  private void registerDrained() {
+    String drain = "{\"drain\":true,\"by\":\"ana\",\"reason\":\"slow disk\"}";
+    cluster.await(cluster.client().put(Control.keyOf("payment", "10.0.1.9:8080"), drain));
+    cluster.await(cluster.client().registry().register(instance(3, "10.0.1.9")));
+  }
+
+  /** Writes the keys that Kratos, Kitex and Dubbo would write. */
+  private void registerForeign(long leaseId) {
+    List<Put> puts = new ArrayList<>();
+    for (int i = 1; i <= 2; i++) {
+      puts.add(
+          Put.of(
+              "/microservices/inventory/inventory-" + i,
+              """
+              {"id":"inventory-%1$d","name":"inventory","version":"v2.3.0",\
+              "metadata":{"zone":"%2$s","team":"warehouse"},"endpoints":["grpc://10.0.2.%1$d:9000"]}\
+              """
+                  .formatted(i, zone(i))));
+      puts.add(
+          Put.of(
+              "kitex/registry-etcd/recommend/10.0.3." + i + ":8888",
+              """
+              {"network":"tcp","address":"10.0.3.%d:8888","weight":%d,"tags":{"zone":"%s"}}\
+              """
+                  .formatted(i, 10 * i, zone(i))));
+    }
+    String url = "dubbo://10.0.4.1:20880/com.example.Invoices?application=billing&version=1.0.0";
+    puts.add(
+        Put.of(
+            "/dubbo/com.example.Invoices/providers/"
+                + URLEncoder.encode(url, StandardCharsets.UTF_8),
+            Long.toString(leaseId)));
+    puts.forEach(put -> cluster.await(cluster.client().execute(put.withLease(leaseId))));
+  }
+
   private CompletableFuture<Registration> register(int number) {
-    String url = "http://10.0.0." + (1 + number % 250) + ":8080";
-    ServiceInstance instance =
-        ServiceInstance.builder(NAMES.get(number % NAMES.size()), url)
-            .version("1." + number / INSTANCES)
-            .zone(number % 2 == 0 ? "east" : "west")
-            .build();
-    return cluster.client().registry().register(instance);
+    return cluster.client().registry().register(instance(number, "10.0.0." + (1 + number % 250)));
+  }
+
+  private static ServiceInstance instance(int number, String host) {
+    boolean canary = number % 7 == 6;
+    return ServiceInstance.builder(NAMES.get(number % NAMES.size()), "http://" + host + ":8080")
+        .endpoint("grpc://" + host + ":9090")
+        .version("1." + number / INSTANCES + ".0")
+        .zone(zone(number))
+        .weight(canary ? 10 : 100)
+        .metadata("team", TEAMS.get(number % TEAMS.size()))
+        .metadata("track", canary ? "canary" : "stable")
+        .build();
+  }
+
+  private static String zone(int number) {
+    return number % 2 == 0 ? "east" : "west";
   }
 
   private void replaceOldestLater(int number) {
