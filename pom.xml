@@ -68,7 +68,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- The charts of the console and of `mooring bench`; one file of 50 KB without dependencies. -->
     <uplot.version>1.6.30</uplot.version>
-    <!-- The components of the console. Its class Assets and .ci/console-lint repeat these versions. -->
+    <!-- The components of the console. Its class Assets and .ci/console/package.json repeat the versions. -->
     <lit.version>3.3.1</lit.version>
     <lit-element.version>4.2.1</lit-element.version>
     <lit-reactive-element.version>2.1.1</lit-reactive-element.version>
@@ -87,6 +87,7 @@
     <vertx4.version>4.5.27</vertx4.version>
     <protobuf3.version>3.25.9</protobuf3.version>
     <selenium.version>4.53.0</selenium.version>
+    <axe.version>4.10.1</axe.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- Build. Newer releases of several of these need Java 21 or Maven 3.9. -->

@@ -1,0 +1,148 @@
+package io.mooring.it.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.base.TemporaryDirectory;
+import io.mooring.it.ServerProcess;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.ServerCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Real members for a browser, on lmdb, rocksdb and memory in turn. They are numbered from 0. */
+final class ConsoleCluster implements AutoCloseable {
+
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private final TemporaryDirectory directory;
+  private final ServerCluster servers;
+  private final int size;
+  private String rootToken = "";
+
+  private ConsoleCluster(TemporaryDirectory directory, List<Program> programs) {
+    this.directory = directory;
+    this.servers = ServerCluster.start(directory.path(), programs);
+    this.size = programs.size();
+  }
+
+  /** Starts one to three members, and waits until all serve. */
+  static ConsoleCluster start(int size, String... flags) {
+    String[] all =
+        Stream.concat(Stream.of("--bcrypt-cost=4"), Stream.of(flags)).toArray(String[]::new);
+    try {
+      return new ConsoleCluster(
+          TemporaryDirectory.create("console"), Program.mixed(all).subList(0, size));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  String url(int member) {
+    return ServerProcess.url(servers.clientPorts().get(member));
+  }
+
+  /** Waits until the living members agree on a leader. */
+  int leader() {
+    return servers.awaitLeaderAmong(living().toArray());
+  }
+
+  void kill(int member) {
+    servers.kill9(member);
+  }
+
+  void restart(int member) {
+    servers.restart(member);
+  }
+
+  /** The processes, for other faults. */
+  ServerCluster servers() {
+    return servers;
+  }
+
+  /** Calls the gateway of a living member, as root once there are users. The call must succeed. */
+  JsonObject rpc(String path, JsonObject body) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(url(living().findFirst().orElseThrow()) + "/v3/" + path))
+            .timeout(Duration.ofSeconds(30))
+            .POST(HttpRequest.BodyPublishers.ofString(body.encode()));
+    if (!rootToken.isEmpty()) {
+      request.header("Authorization", rootToken);
+    }
+    HttpResponse<String> reply =
+        HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
+    assertThat(reply.statusCode()).as("%s: %s", path, reply.body()).isEqualTo(200);
+    return new JsonObject(reply.body());
+  }
+
+  void put(String key, String value) {
+    put(key, value, 0);
+  }
+
+  void put(String key, String value, long lease) {
+    rpc(
+        "kv/put",
+        JsonObject.of("key", base64(key), "value", base64(value), "lease", Long.toString(lease)));
+  }
+
+  void put(String key, byte[] value) {
+    rpc(
+        "kv/put",
+        JsonObject.of("key", base64(key), "value", Base64.getEncoder().encodeToString(value)));
+  }
+
+  /** Returns the id of a new lease. */
+  long grant(long ttlSeconds) {
+    return Long.parseLong(rpc("lease/grant", JsonObject.of("TTL", ttlSeconds)).getString("ID"));
+  }
+
+  /**
+   * Adds the users root, ann and bob, each with the name as password, and switches them on.
+   *
+   * @param prefix the keys that ann may read and write, ending in ASCII; bob has none
+   */
+  void enableAuth(String prefix) {
+    for (String name : List.of("root", "ann", "bob")) {
+      rpc("auth/user/add", JsonObject.of("name", name, "password", name));
+      rpc("auth/role/add", JsonObject.of("name", name));
+      rpc("auth/user/grant", JsonObject.of("user", name, "role", name));
+    }
+    int last = prefix.length() - 1;
+    String end = prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
+    JsonObject keys =
+        JsonObject.of("permType", "READWRITE", "key", base64(prefix), "range_end", base64(end));
+    rpc("auth/role/grant", JsonObject.of("name", "ann", "perm", keys));
+    rpc("auth/enable", JsonObject.of());
+    rootToken =
+        rpc("auth/authenticate", JsonObject.of("name", "root", "password", "root"))
+            .getString("token");
+  }
+
+  static String base64(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
+  }
+
+  private IntStream living() {
+    return IntStream.range(0, size).filter(servers::isAlive);
+  }
+
+  @Override
+  public void close() {
+    try (directory) {
+      servers.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
