@@ -1,0 +1,248 @@
+import { html, nothing } from 'lit';
+import { ApiError, get, request } from '../lib/api.js';
+import { Page } from '../lib/element.js';
+import { compact, count, duration, latency, plural, size } from '../lib/format.js';
+import { href } from '../lib/router.js';
+import { session } from '../lib/session.js';
+import '../ui/chart.js';
+import { icon } from '../ui/icons.js';
+import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
+import { LAGGING, findings, nameOf, quorum } from './overview/health.js';
+import { History } from './overview/traffic.js';
+
+/** @typedef {import('./overview/health.js').Member} Member */
+/** @typedef {import('./overview/health.js').Cluster} Cluster */
+/** @typedef {{name: string, instances: number, up: number, drained: number}} Service */
+/** @typedef {{services: Service[], total: number, totalInstances: number, incomplete: boolean}} Catalogue */
+
+const REFRESH_MS = 1000;
+const SERVICES_MS = 2000;
+const SHOWN_SERVICES = 24;
+const UNKNOWN = html`<span class="muted">–</span>`;
+
+/** Outlives the page, so that the curves are still there after a look at another one. */
+const traffic = new History();
+
+/** The first page: whether the cluster is well, how busy it is, and what is registered in it. */
+class OverviewPage extends Page {
+  static properties = {
+    cluster: { state: true },
+    clusterError: { state: true },
+    catalogue: { state: true },
+    catalogueError: { state: true },
+  };
+
+  constructor() {
+    super();
+    /** @type {Cluster | undefined} */
+    this.cluster = undefined;
+    /** @type {unknown} */
+    this.clusterError = undefined;
+    /** @type {Catalogue | undefined} */
+    this.catalogue = undefined;
+    /** @type {unknown} */
+    this.catalogueError = undefined;
+  }
+
+  connectedCallback() {
+    super.connectedCallback();
+    const { signal } = this;
+    session.addEventListener('change', () => this.requestUpdate(), { signal });
+    this.poll(REFRESH_MS, async () => {
+      try {
+        /** @type {Cluster} */
+        const cluster = await get('members', {}, { signal });
+        cluster.members.sort((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
+        traffic.add(cluster.members, Date.now() / 1000);
+        this.cluster = cluster;
+        this.clusterError = undefined;
+      } catch (error) {
+        this.clusterError = error;
+      }
+    });
+    this.poll(SERVICES_MS, async () => {
+      try {
+        this.catalogue = await request('GET', '/catalogue/v1/services', { params: { limit: SHOWN_SERVICES }, signal });
+        this.catalogueError = undefined;
+      } catch (error) {
+        this.catalogueError = error;
+      }
+    });
+  }
+
+  render() {
+    const { cluster, clusterError } = this;
+    const about = session.member;
+    const header = pageHeader(
+      'Overview',
+      about && html`Cluster <span class="mono">${about.cluster}</span> · Mooring ${about.version}`,
+    );
+    if (!cluster) {
+      return html`${header}
+        <div class="card">${clusterError ? failure(clusterError) : loading()}</div>`;
+    }
+    const found = findings(cluster);
+    return html`${header}
+      <div class="card summary">
+        ${verdict(cluster, found, Boolean(clusterError || session.lostSince))} ${this.#figures(cluster)}
+      </div>
+      ${found.map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
+      <div class="grid">${charts()}</div>
+      <div class="grid">
+        ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
+        ${card({ title: 'Services', flush: true, actions: more('services', 'All services') }, this.#services())}
+      </div>`;
+  }
+
+  /** @param {Cluster} cluster */
+  #figures({ members }) {
+    const newest = members.find((member) => member.leader && member.state === 'up') ?? members.find((member) => member.self);
+    const { catalogue } = this;
+    const last = traffic.points.at(-1);
+    const rate = typeof last?.reads === 'number' ? last.reads + (last.writes ?? 0) + (last.renewals ?? 0) : undefined;
+    const watchers = members.reduce((all, member) => all + (member.watchers ?? 0), 0);
+    return html`<div class="stats">
+      ${stat('Requests', known(rate, count), 'a second')}
+      ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => `at revision ${count(n)}`))}
+      ${stat('Services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
+      ${stat('Watchers', count(watchers), 'on all members')}
+    </div>`;
+  }
+
+  #services() {
+    const { catalogue, catalogueError: error } = this;
+    if (error instanceof ApiError && error.status === 404) {
+      return empty('services', 'The catalogue is off', html`This member runs with <code>--catalogue=false</code>.`);
+    }
+    // What was read stays while the member is lost, but not when the user may no longer see it.
+    if (!catalogue || (error instanceof ApiError && error.denied)) {
+      return error ? failure(error) : loading();
+    }
+    const { services, total, incomplete } = catalogue;
+    if (total === 0 && !incomplete) {
+      return empty(
+        'services',
+        session.root ? 'No services yet' : 'No services that you may read',
+        'Instances appear here when they register, with the Java client or with a framework such as Kratos or Dubbo.',
+      );
+    }
+    return html`${incomplete ? notice('warn', 'The catalogue is incomplete', 'Some instances are missing here.') : nothing}
+      <ul class="tiles">
+        ${services.map(tile)}
+        ${total > services.length
+          ? html`<li><a href=${href('services')} class="muted">and ${count(total - services.length)} more</a></li>`
+          : nothing}
+      </ul>`;
+  }
+}
+
+/**
+ * @param {number | undefined} value
+ * @param {(value: number) => unknown} format
+ */
+function known(value, format) {
+  return value === undefined ? UNKNOWN : format(value);
+}
+
+/**
+ * @param {string} page
+ * @param {string} text
+ */
+function more(page, text) {
+  return html`<a href=${href(page)}>${text} ${icon('arrow-right')}</a>`;
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {import('./overview/health.js').Finding[]} found
+ * @param {boolean} stale whether the cluster could not be read again; it is then not called healthy
+ */
+function verdict({ members, term }, found, stale) {
+  const { voters, up, spare } = quorum(members);
+  const leader = members.find((member) => member.leader);
+  const tone = stale ? 'plain' : (found[0]?.tone ?? 'ok');
+  const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Refusing writes' : 'Unavailable' };
+  const reserve = spare > 0 ? `; ${spare} may fail` : spare === 0 && voters > 1 ? '; no other may fail' : '';
+  return html`<div class="verdict tone-${tone}">
+    <span class="light">${icon(tone === 'ok' ? 'check' : tone === 'plain' ? 'clock' : 'warning')}</span>
+    <div>
+      <h2 aria-live="polite">${title[tone]}</h2>
+      ${stale
+        ? html`<p>The figures on this page are not current.</p>`
+        : html`<p>${up} of ${plural(voters, 'voting member')} up${reserve}.</p>
+            <p>${leader ? `${nameOf(leader)} leads in term ${count(term)}.` : 'No member leads.'}</p>`}
+    </div>
+  </div>`;
+}
+
+function charts() {
+  const { points } = traffic;
+  const times = points.map((point) => point.time);
+  /** @type {(label: string, field: keyof import('./overview/traffic.js').Point) => object} */
+  const curve = (label, field) => ({ label, values: points.map((point) => point[field] ?? null) });
+  const requests = [curve('Reads', 'reads'), curve('Writes', 'writes'), curve('Renewals', 'renewals'), curve('Failed', 'failed')];
+  const latencies = [curve('Reads, mean', 'readMean'), curve('Writes, mean', 'writeMean'), curve('Writes, p99', 'writeP99')];
+  return [
+    card(
+      { title: 'Requests', hint: 'a second, on all members' },
+      html`<mc-chart label="Requests a second over time" .times=${times} .series=${requests} .format=${compact}></mc-chart>`,
+    ),
+    card(
+      { title: 'Latency', hint: 'inside the members' },
+      html`<mc-chart label="Latency over time" .times=${times} .series=${latencies} .format=${latency}></mc-chart>`,
+    ),
+  ];
+}
+
+/** @param {Cluster} cluster */
+function members(cluster) {
+  return table({
+    label: 'Members',
+    rows: cluster.members,
+    key: (member) => member.id,
+    columns: [
+      {
+        title: 'Name',
+        wide: true,
+        cell: (member) =>
+          html`<div class="row"><a href=${href('cluster', { member: member.id })}>${nameOf(member)}</a>${role(member)}</div>`,
+      },
+      { title: 'Engine', cell: (member) => member.engine ?? UNKNOWN },
+      {
+        title: 'Lag',
+        numeric: true,
+        cell: (member) => known(member.lag, (lag) => (lag >= LAGGING ? badge(count(lag), 'warn') : count(lag))),
+      },
+      { title: 'Size', numeric: true, cell: (member) => known(member.dbSize, size) },
+      {
+        title: 'Uptime',
+        numeric: true,
+        optional: true,
+        cell: (member) => known(member.uptimeSeconds, duration),
+      },
+    ],
+  });
+}
+
+/** @param {Member} member */
+function role(member) {
+  return [
+    member.leader ? badge(html`${icon('crown')}Leader`, 'accent') : nothing,
+    member.learner ? badge('Learner', 'info') : nothing,
+    member.reachable ? nothing : badge('Unreachable', 'bad'),
+    member.state === 'older' ? badge('Older release') : nothing,
+  ];
+}
+
+/** @param {Service} service */
+function tile({ name, instances, up }) {
+  return html`<li>
+    <a href=${href('services', { service: name })}>
+      <span class="truncate">${name}</span>
+      <span class="num muted">${up === instances ? count(up) : `${count(up)} of ${count(instances)}`} up</span>
+      ${meter(up / instances, 'Instances that are up', up === instances ? 'ok' : 'warn')}
+    </a>
+  </li>`;
+}
+
+customElements.define('mc-overview-page', OverviewPage);

@@ -1,0 +1,134 @@
+// Judges a cluster: what is wrong with it, and what to do about that.
+
+import { html } from 'lit';
+import { count, plural, size } from '../../lib/format.js';
+
+/**
+ * @typedef {object} Member the figures are absent unless its state is "up"
+ * @property {string} id
+ * @property {string} name empty until it has started
+ * @property {boolean} learner
+ * @property {boolean} leader
+ * @property {boolean} self
+ * @property {boolean} reachable
+ * @property {'up' | 'down' | 'silent' | 'older'} state
+ * @property {number} [lag]
+ * @property {string} [engine]
+ * @property {number} [revision]
+ * @property {number} [keys]
+ * @property {number} [watchers]
+ * @property {number} [dbSize]
+ * @property {number} [quota]
+ * @property {number} [quotaUsed]
+ * @property {number} [uptimeSeconds]
+ * @property {boolean} [receivingSnapshot]
+ * @property {import('./traffic.js').Traffic} [traffic]
+ */
+
+/** @typedef {{term: number, members: Member[], alarms: {member: string, type: string}[]}} Cluster */
+/** @typedef {{tone: 'warn' | 'bad', title: string, advice: unknown}} Finding */
+
+/** Entries; a busy member that keeps up has fewer on their way. */
+export const LAGGING = 5000;
+const NEARLY_FULL = 0.8;
+
+/** @param {Member} member */
+export function nameOf(member) {
+  return member.name || member.id;
+}
+
+/**
+ * Returns what needs attention, the worst first.
+ *
+ * @param {Cluster} cluster
+ * @returns {Finding[]}
+ */
+export function findings({ members, alarms }) {
+  /** @type {Finding[]} */
+  const found = alarms.map(({ member, type }) => {
+    const raiser = members.find(({ id }) => id === member);
+    return alarm(type, raiser ? nameOf(raiser) : member);
+  });
+  const { voters, up, spare } = quorum(members);
+  if (!members.some((member) => member.leader)) {
+    found.unshift({
+      tone: 'bad',
+      title: 'There is no leader',
+      advice:
+        spare < 0
+          ? `This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${up - spare}.
+             Start the others, or repair the network between them. Until then writes and most reads fail.`
+          : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
+    });
+  }
+  return [...found, ...members.flatMap(trouble)];
+}
+
+/**
+ * Counts the voting members, those that answer, and how many more may fail.
+ *
+ * @param {Member[]} members
+ */
+export function quorum(members) {
+  const voters = members.filter((member) => !member.learner);
+  const up = voters.filter((member) => member.reachable).length;
+  return { voters: voters.length, up, spare: up - (Math.floor(voters.length / 2) + 1) };
+}
+
+/**
+ * @param {string} type
+ * @param {string} name of the member that has raised it
+ * @returns {Finding}
+ */
+function alarm(type, name) {
+  return type === 'NOSPACE'
+    ? {
+        tone: 'bad',
+        title: `Alarm NOSPACE: ${name} is out of space`,
+        advice: html`Writes that need space are refused. Delete keys and run <code>etcdctl compaction</code> with the
+          newest revision, make room on the disk, or restart the members with a larger
+          <code>--quota-backend-bytes</code>. The log of ${name} says whether the quota or the disk is full.`,
+      }
+    : {
+        tone: 'bad',
+        title: `Alarm ${type}: the data of ${name} is marked as damaged`,
+        advice: html`Writes are refused. Replace the member, then run <code>etcdctl alarm disarm</code>.`,
+      };
+}
+
+/**
+ * @param {Member} member
+ * @returns {Finding[]}
+ */
+function trouble(member) {
+  const { lag = 0, quota = 0, quotaUsed = 0 } = member;
+  /** @type {(title: string, advice: unknown) => Finding[]} */
+  const warn = (title, advice) => [{ tone: 'warn', title: `${nameOf(member)} ${title}`, advice }];
+  if (!member.reachable) {
+    return member.name
+      ? warn(
+          'is unreachable',
+          html`Start it, or repair the network to it. If it is gone for good, run
+            <code>etcdctl member remove ${member.id}</code> and add a new member.`,
+        )
+      : warn('was added, but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);
+  }
+  if (member.state === 'silent') {
+    return warn('is connected, but does not report', 'It is starting, overloaded or paused. If this lasts, read its log.');
+  }
+  if (lag >= LAGGING) {
+    return warn(
+      `lags by ${plural(lag, 'entry', 'entries')}`,
+      member.receivingSnapshot
+        ? 'It is receiving a snapshot, and will catch up by itself.'
+        : 'If the lag does not fall, its disk or its network is too slow for these writes.',
+    );
+  }
+  if (quota > 0 && quotaUsed >= NEARLY_FULL * quota) {
+    return warn(
+      `has used ${count((100 * quotaUsed) / quota)} % of its quota`,
+      `At ${size(quota)} writes are refused. Delete keys and compact the history, or raise the quota.`,
+    );
+  }
+  return [];
+}

@@ -1,0 +1,117 @@
+// Turns the counters that members report into rates and latencies of the whole cluster.
+
+/** @typedef {{bounds: number[], counts: number[], seconds: number}} Durations the last bucket has no bound */
+/** @typedef {{reads: Durations, writes: Durations, renewals: number, failed: number}} Traffic */
+/** @typedef {{id: string, uptimeSeconds?: number, traffic?: Traffic}} Reading */
+
+/**
+ * @typedef {object} Point requests a second, and latencies in seconds; null where none is known
+ * @property {number} time seconds since 1970
+ * @property {number | null} [reads]
+ * @property {number | null} [writes]
+ * @property {number | null} [renewals]
+ * @property {number | null} [failed]
+ * @property {number | null} [readMean]
+ * @property {number | null} [writeMean]
+ * @property {number | null} [writeP99]
+ */
+
+const KEPT_SECONDS = 300;
+/** A longer time without a reading, as in a hidden tab, is a gap in the curves. */
+const GAP_SECONDS = 10;
+
+/** @param {number[]} numbers */
+const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
+
+/**
+ * @param {Durations} now
+ * @param {Durations} before
+ * @returns {Durations}
+ */
+function since(now, before) {
+  const counts = now.counts.map((count, i) => count - before.counts[i]);
+  return { bounds: now.bounds, counts, seconds: now.seconds - before.seconds };
+}
+
+/** @param {Durations[]} all */
+function mean(all) {
+  const count = sum(all.flatMap(({ counts }) => counts));
+  return count ? sum(all.map(({ seconds }) => seconds)) / count : null;
+}
+
+/**
+ * Estimates a quantile within its bucket, as Prometheus does.
+ *
+ * @param {Durations[]} all
+ * @param {number} share
+ */
+export function quantile(all, share) {
+  const { bounds } = all[0];
+  const counts = all[0].counts.map((_, i) => sum(all.map((durations) => durations.counts[i])));
+  let rank = share * sum(counts);
+  for (const [i, count] of counts.entries()) {
+    if (count > 0 && rank <= count) {
+      const lower = bounds[i - 1] ?? 0;
+      return lower + (((bounds[i] ?? lower) - lower) * rank) / count;
+    }
+    rank -= count;
+  }
+  return null;
+}
+
+/** The last five minutes. */
+export class History {
+  /** @type {Point[]} */
+  points = [];
+  /** @type {Map<string, Reading>} */
+  #before = new Map();
+  #beforeTime = 0;
+
+  /**
+   * @param {Reading[]} members
+   * @param {number} time seconds since 1970
+   */
+  add(members, time) {
+    const steps = time - this.#beforeTime > GAP_SECONDS ? [] : members.flatMap((member) => this.#step(member));
+    this.#before = new Map(members.map((member) => [member.id, member]));
+    this.#beforeTime = time;
+    // A clock that was set back would leave points in the future.
+    const kept = this.points.filter((point) => point.time > time - KEPT_SECONDS && point.time < time);
+    if (steps.length === 0) {
+      this.points = kept.length ? [...kept, { time }] : [];
+      return;
+    }
+    const writes = steps.map((step) => step.writes);
+    const point = {
+      time,
+      reads: sum(steps.map((step) => sum(step.reads.counts) / step.seconds)),
+      writes: sum(steps.map((step) => sum(step.writes.counts) / step.seconds)),
+      renewals: sum(steps.map((step) => step.renewals / step.seconds)),
+      failed: sum(steps.map((step) => step.failed / step.seconds)),
+      readMean: mean(steps.map((step) => step.reads)),
+      writeMean: mean(writes),
+      writeP99: quantile(writes, 0.99),
+    };
+    this.points = [...kept, point];
+  }
+
+  /**
+   * What a member has served since its last reading; nothing if it has restarted or not answered.
+   *
+   * @param {Reading} member
+   */
+  #step({ id, uptimeSeconds = 0, traffic }) {
+    const before = this.#before.get(id);
+    const seconds = uptimeSeconds - (before?.uptimeSeconds ?? 0);
+    if (!traffic || !before?.traffic || seconds <= 0) {
+      return [];
+    }
+    return {
+      seconds,
+      reads: since(traffic.reads, before.traffic.reads),
+      writes: since(traffic.writes, before.traffic.writes),
+      renewals: traffic.renewals - before.traffic.renewals,
+      failed: traffic.failed - before.traffic.failed,
+    };
+  }
+}
