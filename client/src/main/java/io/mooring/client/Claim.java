@@ -160,7 +160,7 @@ final class Claim {
     Put put = Put.of(key, value).withLease(on.leaseId());
     joining = true;
     steps.then(
-        client.execute(Txn.when(Compare.absent(key)).then(put, newest).otherwise(own)),
+        client.attempt(Txn.when(Compare.absent(key)).then(put, newest).otherwise(own)),
         done -> {
           if (!joinReturned()) {
             return;
@@ -378,7 +378,7 @@ final class Claim {
       return;
     }
     steps.then(
-        client.delete(key),
+        client.attempt(Delete.key(key)),
         done -> {
           if (joinMayArriveLate) {
             client.latePuts().undo(key, on);

@@ -84,7 +84,7 @@ final class LatePuts {
         return;
       }
       steps.then(
-          client.execute(Txn.when(Compare.unchanged(version)).then(Delete.key(key))),
+          client.attempt(Txn.when(Compare.unchanged(version)).then(Delete.key(key))),
           done -> {},
           error -> {
             if (Steps.isTransient(error)) {

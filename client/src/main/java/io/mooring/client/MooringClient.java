@@ -106,6 +106,11 @@ public final class MooringClient implements AutoCloseable {
     return transport.call(op.call().timeout(timeout));
   }
 
+  /** Executes a write that its caller repeats, and so need not wait for a member that hangs. */
+  <R> CompletableFuture<R> attempt(Op<R> op) {
+    return transport.call(op.call().impatient());
+  }
+
   /**
    * Executes an operation exactly once: when an answer is lost, the client finds out whether the
    * write was applied, and repeats it only if not. {@code OUTCOME_UNKNOWN} remains for a cluster

@@ -243,7 +243,7 @@ final class Publication {
     Get readStandby = Get.key(key(STANDBY));
     List<CompletableFuture<Void>> callers = takeWaiting();
     steps.then(
-        client.execute(write.otherwise(readServing, readStandby)),
+        client.attempt(write.otherwise(readServing, readStandby)),
         done -> {
           List<KeyValue> found = new ArrayList<>();
           if (!done.succeeded()) {

@@ -42,6 +42,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   private long overdueNs;
   private boolean overdue;
   private boolean resendToSameMember;
+  private boolean impatient;
   private boolean mayBeApplied;
   private @Nullable MooringException error;
 
@@ -78,6 +79,12 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** Replaces the client's timeout. */
   public Call<Q, R, T> timeout(Duration timeout) {
     timeoutNs = Settings.nanos("the timeout", timeout);
+    return this;
+  }
+
+  /** Ends a write with an unknown outcome when its member is silent, not only at the deadline. */
+  public Call<Q, R, T> impatient() {
+    impatient = true;
     return this;
   }
 
@@ -251,7 +258,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
     @Override
     public Exchange.Leaves leaves() {
-      return rpc.kind == Rpc.Kind.WRITE || rpc.kind == Rpc.Kind.SLOW
+      return (rpc.kind == Rpc.Kind.WRITE && !impatient) || rpc.kind == Rpc.Kind.SLOW
           ? Exchange.Leaves.WHEN_CLOSED
           : Exchange.Leaves.WHEN_SILENT;
     }

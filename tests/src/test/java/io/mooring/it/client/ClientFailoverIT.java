@@ -13,12 +13,15 @@ import io.mooring.client.Codec;
 import io.mooring.client.Compare;
 import io.mooring.client.Delete;
 import io.mooring.client.Get;
+import io.mooring.client.Hold;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Op;
 import io.mooring.client.PrefixCache;
 import io.mooring.client.Put;
+import io.mooring.client.Registration;
+import io.mooring.client.ServiceInstance;
 import io.mooring.client.Session;
 import io.mooring.client.Txn;
 import io.mooring.client.TxnResult;
@@ -160,6 +163,29 @@ class ClientFailoverIT {
       await(client.executeOnce(Put.of("/w", "1")));
       assertThat(recorder.await(1)).containsExactly("/w=1");
       assertThat(client.blocking().get("/w").orElseThrow().version()).isEqualTo(1);
+    }
+  }
+
+  /** Their timeout is longer than the test waits. */
+  @Test
+  void locksAndRegistrationsDoNotWaitForAMemberThatHangs() {
+    ClusterMember first = cluster.followers().get(0);
+    ClientBuilder patient =
+        atFollower().timeout(Duration.ofMinutes(10)).failoverTimeout(Duration.ofMillis(500));
+    try (MooringClient client = patient.sessionTtl(Duration.ofMinutes(10)).build();
+        MooringClient other = atLeader()) {
+      Hold held = await(client.lock("/released").acquire());
+      ServiceInstance instance = ServiceInstance.builder("orders", "http://10.0.0.1:80").build();
+      Registration leaving = await(client.registry().register(instance));
+      first.pause();
+
+      CompletableFuture<Void> released = held.closeAsync();
+      CompletableFuture<Hold> taken = client.lock("/taken").acquire();
+      CompletableFuture<Void> left = leaving.deregister();
+      assertThat(CompletableFuture.allOf(released, taken, left)).succeedsWithin(Clients.LIMIT);
+      assertThat(other.blocking().execute(Get.prefix("/released/")).count()).isZero();
+      assertThat(other.blocking().execute(Get.prefix("/services/")).count()).isZero();
+      first.resume();
     }
   }
 

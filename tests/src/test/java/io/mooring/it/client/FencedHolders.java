@@ -18,6 +18,7 @@ import io.mooring.client.WatchEvent;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -75,8 +76,11 @@ final class FencedHolders implements Guarantee {
 
   private Outcome write(Hold hold) {
     try {
-      get(hold.execute(Put.of(data, hold.token(), Codec.LONG)));
-      return Outcome.APPLIED;
+      // At a paused member a write waits until its deadline, and the whole queue with it.
+      return get(
+          hold.execute(Put.of(data, hold.token(), Codec.LONG))
+              .thenApply(done -> Outcome.APPLIED)
+              .completeOnTimeout(Outcome.UNKNOWN, 3, TimeUnit.SECONDS));
     } catch (MooringException e) {
       assertThat(e.reason()).as("%s", e).isIn(Reason.NOT_HELD, Reason.OUTCOME_UNKNOWN);
       return e.reason() == Reason.NOT_HELD ? Outcome.REFUSED : Outcome.UNKNOWN;
