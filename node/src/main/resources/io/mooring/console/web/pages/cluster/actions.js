@@ -1,0 +1,79 @@
+import { html } from 'lit';
+import { explain, post } from '../../lib/api.js';
+import { size } from '../../lib/format.js';
+import { confirm } from '../../ui/dialog.js';
+import { toast } from '../../ui/toast.js';
+import { answering } from './model.js';
+
+/** @import { Cluster, Member } from './model.js' */
+
+/**
+ * Asks, and then makes a member the leader.
+ *
+ * @param {Cluster} cluster
+ * @param {Member} member
+ * @param {() => void} onConfirmed
+ */
+export async function moveLeader(cluster, member, onConfirmed) {
+  const leader = cluster.members.find((each) => each.leader);
+  if (leader?.state === 'older') {
+    await confirm({
+      title: `${leader.name} runs an older release`,
+      body: html`<div class="stack"><p>It hands over only when a client asks it directly:</p>
+        <pre class="code" tabindex="0">etcdctl --endpoints ${leader.clientUrls[0]} move-leader ${member.id}</pre></div>`,
+      action: 'OK',
+    });
+    return;
+  }
+  const confirmed = await confirm({
+    title: `Make ${member.name} the leader?`,
+    body: html`<p>
+      ${leader?.name ?? 'The leader'} hands over once ${member.name} has the whole log. Writes wait
+      meanwhile, and some that are under way may have to be repeated.
+    </p>`,
+    action: 'Move the leader',
+  });
+  if (!confirmed) {
+    return;
+  }
+  onConfirmed();
+  try {
+    await post('leader', { to: member.id });
+    toast(`${member.name} is the leader`, 'ok');
+  } catch (error) {
+    toast(`The move was not confirmed. ${explain(error)}`, 'bad');
+  }
+}
+
+/**
+ * Asks, and then lets the browser download a backup. It follows a link, and so writes the file to
+ * its disk while it arrives.
+ *
+ * @param {Cluster} cluster
+ */
+export async function downloadBackup(cluster) {
+  const self = answering(cluster).find((member) => member.self);
+  const confirmed = await confirm({
+    title: 'Download a backup?',
+    body: html`<div class="stack"><p>
+        The file has all keys with their history${self ? ` (${size(self.dataSize)} of data)` : ''},
+        the leases, and the users with their password hashes, as ${self?.name ?? 'this member'} has
+        them. It is not encrypted. To restore it:
+      </p>
+      <pre class="code" tabindex="0">mooring snapshot restore FILE --data-dir DIR</pre></div>`,
+    action: 'Download',
+  });
+  if (!confirmed) {
+    return;
+  }
+  try {
+    const { ticket } = await post('backup/ticket', {});
+    const link = document.createElement('a');
+    link.href = `api/backup?${new URLSearchParams({ ticket })}`;
+    link.download = '';
+    link.click();
+    toast('The backup goes to your browser’s downloads', 'ok');
+  } catch (error) {
+    toast(`The backup has not begun. ${explain(error)}`, 'bad');
+  }
+}

@@ -1,0 +1,149 @@
+import { html, nothing } from 'lit';
+import { fromBase64 } from '../../lib/bytes.js';
+import { count, latency, plural, size } from '../../lib/format.js';
+import { href } from '../../lib/router.js';
+import { session } from '../../lib/session.js';
+import { badge, bytesView, card, failure, loading, table } from '../../ui/parts.js';
+import { ago, answering, nameOf } from './model.js';
+import { quiet } from './raft.js';
+
+/** @import { Activities, Cluster, LaggingStream, SlowRequest } from './model.js' */
+
+const MAX_REQUESTS = 50;
+
+/**
+ * The name of each cause of a slow request, and what helps.
+ *
+ * @type {Record<string, [string, string]>}
+ */
+const CAUSES = {
+  QUEUE: ['Queue', 'Writes waited for a leader or for earlier writes. Look at the terms and the load.'],
+  DISK: ['Disk', 'The log was synced slowly. Give it a faster disk, or one of its own with --wal-dir.'],
+  QUORUM: ['Quorum', 'A majority was slow to answer. Look at the other members’ disks and round trips.'],
+  APPLY: ['Apply', 'Applying took long. Look for large transactions or deletes, and at the backlog.'],
+  READ_INDEX: ['Read index', 'Reads waited for the leader to confirm them, or for this member to catch up.'],
+  READING: ['Reading', 'Many or large keys were read. Ask for a narrower range, or in pages.'],
+};
+
+/**
+ * The cards of lagging watchers and of slow requests.
+ *
+ * @param {Cluster} cluster
+ * @param {Activities | null} activities
+ * @param {unknown} error
+ * @param {string} selected The id of the only member to show, or empty.
+ */
+export function activityCards(cluster, activities, error, selected) {
+  if (!session.root) {
+    return card(
+      { title: 'Lagging watchers and slow requests', flush: true },
+      quiet('lock', 'These name the keys of all users, so only a user with the role root sees them.'),
+    );
+  }
+  if (!activities) {
+    return error ? failure(error) : loading();
+  }
+  const only = cluster.members.find((member) => member.id === selected);
+  const shown = (only ? [only] : cluster.members).map((member) => member.id);
+  const missing = shown.filter((id) => !activities[id]).map((id) => nameOf(cluster, id));
+  const scope = [
+    only ? `on ${nameOf(cluster, only.id)}` : 'on all members',
+    ...(missing.length ? [`no answer from ${missing.join(', ')}`] : []),
+  ].join('; ');
+  const actions = only ? html`<a href=${href('cluster', {})}>Show all members</a>` : nothing;
+  const streams = shown.flatMap((id) =>
+    (activities[id]?.laggingStreams ?? []).map((each) => ({ member: nameOf(cluster, id), ...each })),
+  );
+  const requests = shown.flatMap((id) =>
+    (activities[id]?.slowRequests ?? []).map((each) => ({ member: nameOf(cluster, id), ...each })),
+  );
+  const watchers = answering(cluster)
+    .filter((member) => shown.includes(member.id))
+    .reduce((sum, member) => sum + member.watchers, 0);
+  return html`
+    ${card(
+      { title: 'Lagging watchers', hint: `${plural(watchers, 'watcher')} ${scope}`, actions, flush: true },
+      laggingStreams(streams),
+    )}
+    ${card(
+      { title: 'Slow requests', hint: `The latest ${scope}`, actions, flush: true },
+      slowRequests(requests),
+    )}
+  `;
+}
+
+/** @param {(LaggingStream & {member: string})[]} streams */
+function laggingStreams(streams) {
+  if (streams.length === 0) {
+    return quiet('check', 'No watcher lags.');
+  }
+  const rows = streams.sort((a, b) => b.lagRevisions - a.lagRevisions);
+  return table({
+    label: 'Lagging watchers',
+    rows,
+    key: (stream) => rows.indexOf(stream),
+    columns: [
+      { title: 'Watches', wide: true, cell: watched },
+      { title: 'Member', optional: true, cell: (stream) => stream.member },
+      { title: 'Revisions behind', numeric: true, cell: (stream) => count(stream.lagRevisions) },
+      {
+        title: 'Cause',
+        cell: (stream) =>
+          stream.clientIsSlow ? badge('Slow client', 'warn') : badge('Reading history', 'info'),
+      },
+    ],
+  });
+}
+
+/** @param {LaggingStream} stream */
+function watched({ shape, key, end, watchers }) {
+  const first = bytesView(fromBase64(key));
+  const what =
+    shape === 'key'
+      ? first
+      : shape === 'prefix'
+        ? html`<span class="muted">prefix</span> ${first}`
+        : html`<span class="muted">from</span> ${first}
+            ${end ? html`<span class="muted">to</span> ${bytesView(fromBase64(end))}` : nothing}`;
+  return html`${what}
+  ${watchers > 1 ? html`<span class="muted">and ${count(watchers - 1)} more on its stream</span>` : nothing}`;
+}
+
+/** @param {(SlowRequest & {member: string})[]} requests */
+function slowRequests(requests) {
+  if (requests.length === 0) {
+    return quiet('check', 'No request has taken longer than --warning-unary-request-duration.');
+  }
+  const rows = requests.sort((a, b) => a.ageSeconds - b.ageSeconds).slice(0, MAX_REQUESTS);
+  const causeOf = (/** @type {string} */ cause) => CAUSES[cause] ?? [cause, ''];
+  return html`
+    <ul class="causes">
+      ${[...new Set(rows.map((request) => request.cause))].sort().map((cause) => {
+        const [name, advice] = causeOf(cause);
+        return html`<li>${badge(name, 'warn')} <span>${advice}</span></li>`;
+      })}
+    </ul>
+    <div class="slow-requests">
+      ${table({
+        label: 'Slow requests',
+        rows,
+        key: (request) => rows.indexOf(request),
+        columns: [
+          {
+            title: 'Request',
+            wide: true,
+            cell: (request) =>
+              html`<strong>${request.kind}</strong> <span class="mono">${request.subject}</span>
+                <div class="muted detail">
+                  ${request.stages}; ${size(request.size)}, ${request.ending}
+                </div>`,
+          },
+          { title: 'Took', numeric: true, cell: (request) => latency(request.seconds) },
+          { title: 'Cause', cell: (request) => badge(causeOf(request.cause)[0], 'warn') },
+          { title: 'Member', optional: true, cell: (request) => request.member },
+          { title: 'When', optional: true, cell: (request) => ago(request.ageSeconds) },
+        ],
+      })}
+    </div>
+  `;
+}

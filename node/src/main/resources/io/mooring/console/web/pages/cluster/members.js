@@ -1,0 +1,161 @@
+import { html, nothing } from 'lit';
+import { repeat } from 'lit/directives/repeat.js';
+import { count, duration, latency, plural, size } from '../../lib/format.js';
+import { href } from '../../lib/router.js';
+import { icon } from '../../ui/icons.js';
+import { badge, facts } from '../../ui/parts.js';
+import { answering, mean } from './model.js';
+
+/** @import { Cluster, Member, UpMember } from './model.js' */
+
+/**
+ * @typedef {object} Options
+ * @property {string} selected The id of the member that the link names.
+ * @property {string} moving The id of the member that is being made the leader.
+ * @property {((member: Member) => void) | null} onMakeLeader Null for a user who may not.
+ */
+
+/** Why a member shows no figures. */
+const ABSENT = {
+  down: {
+    label: 'Down',
+    tone: /** @type {const} */ ('bad'),
+    text: 'It is not connected. Check that it runs, and that its peer URL can be reached.',
+  },
+  silent: {
+    label: 'No answer',
+    tone: /** @type {const} */ ('warn'),
+    text: 'It is connected, but has not told its figures. It may be starting or overloaded.',
+  },
+  older: {
+    label: 'Older release',
+    tone: /** @type {const} */ ('info'),
+    text: 'It takes part in the cluster, but its release has no console and tells no figures.',
+  },
+};
+
+/**
+ * One card for each member.
+ *
+ * @param {Cluster} cluster
+ * @param {Options} options
+ */
+export function memberCards(cluster, options) {
+  return html`<section aria-label="Members" class="member-cards">
+    ${repeat(
+      cluster.members,
+      (member) => member.id,
+      (member) => memberCard(cluster, member, options),
+    )}
+  </section>`;
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Member} member
+ * @param {Options} options
+ */
+function memberCard(cluster, member, options) {
+  const selected = member.id === options.selected;
+  const role = member.leader ? 'Leader' : member.learner ? 'Learner' : 'Follower';
+  return html`<article
+    class="card member-card ${member.state} ${member.leader ? 'leads' : ''} ${selected ? 'selected' : ''}"
+  >
+    <header>
+      <span class="member-mark">${icon(member.leader ? 'crown' : 'cluster')}</span>
+      <div>
+        <h2>
+          <a
+            href=${href('cluster', selected ? {} : { member: member.id })}
+            aria-current=${selected ? 'true' : nothing}
+            >${member.name || 'Not started yet'}</a
+          >
+        </h2>
+        <p class="muted">${role}${member.self ? ', serves this page' : ''}</p>
+      </div>
+      ${member.state !== 'up'
+        ? badge(ABSENT[member.state].label, ABSENT[member.state].tone)
+        : member.receivingSnapshot
+          ? badge('Catching up', 'warn')
+          : badge('Up', 'ok')}
+    </header>
+    ${member.state === 'up' ? nothing : html`<p class="muted">${ABSENT[member.state].text}</p>`}
+    ${facts([
+      ['Id', html`<span class="mono">${member.id}</span>`],
+      addresses(member),
+      ...lag(member),
+      ...(member.state === 'up' ? figures(cluster, member) : []),
+    ])}
+    ${leaderButton(cluster, member, options)}
+  </article>`;
+}
+
+/** @typedef {[string, unknown]} Fact */
+
+/**
+ * @param {Member} member
+ * @returns {Fact}
+ */
+function addresses(member) {
+  const peer = member.state === 'down' || member.clientUrls.length === 0;
+  const urls = peer ? member.peerUrls : member.clientUrls;
+  return [peer ? 'Peer URL' : 'Client URL', urls.map((url) => html`<div class="mono">${url}</div>`)];
+}
+
+/**
+ * @param {Member} member
+ * @returns {Fact[]}
+ */
+function lag(member) {
+  if (member.lag === undefined) {
+    return [];
+  }
+  return [['Lag', member.lag === 0 ? 'None' : plural(member.lag, 'entry', 'entries')]];
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {UpMember} member
+ * @returns {Fact[]}
+ */
+function figures(cluster, member) {
+  const leader = answering(cluster).find((each) => each.leader);
+  const roundTrip = mean(leader?.roundTrips[member.id]);
+  return [
+    ['Applied', `Entry ${count(member.appliedIndex)}, term ${count(member.term)}`],
+    ['Watchers', member.slowWatchers ? `${count(member.watchers)}, ${count(member.slowWatchers)} lagging` : count(member.watchers)],
+    ['Heap', `${size(member.heapUsed)} of ${size(member.heapMax)}`],
+    ['Running', duration(member.uptimeSeconds)],
+    ['Release', member.version],
+    ...(roundTrip === undefined
+      ? []
+      : [/** @type {Fact} */ (['Round trip', `${latency(roundTrip)} from the leader`])]),
+  ];
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Member} member
+ * @param {Options} options
+ */
+function leaderButton(cluster, member, { moving, onMakeLeader }) {
+  if (member.leader) {
+    const followers = cluster.members.filter((each) => !each.leader && each.state !== 'down');
+    return html`<footer class="muted">
+      ${cluster.members.length === 1 ? 'The only member' : `Leads ${plural(followers.length, 'member')}`}
+    </footer>`;
+  }
+  if (!onMakeLeader || !cluster.leader || member.learner || member.state === 'down') {
+    return nothing;
+  }
+  return html`<footer>
+    <button
+      class="small"
+      aria-label="Make leader: ${member.name}"
+      ?disabled=${moving !== ''}
+      @click=${() => onMakeLeader(member)}
+    >
+      ${icon('crown')} ${moving === member.id ? 'Moving…' : 'Make leader'}
+    </button>
+  </footer>`;
+}

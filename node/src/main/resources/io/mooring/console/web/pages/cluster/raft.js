@@ -1,0 +1,81 @@
+import { html } from 'lit';
+import { count, latency, size } from '../../lib/format.js';
+import { icon } from '../../ui/icons.js';
+import { card, meter, table } from '../../ui/parts.js';
+import { ago, answering, nameOf } from './model.js';
+
+/** @import { Cluster } from './model.js' */
+
+/**
+ * The terms that the member of this page has seen.
+ *
+ * @param {Cluster} cluster
+ */
+export function termsCard(cluster) {
+  const self = cluster.members.find((member) => member.self);
+  return card(
+    { title: 'Terms', hint: `As ${self?.name ?? 'this member'} has seen them since its start`, flush: true },
+    cluster.terms.length === 0
+      ? quiet('clock', 'No leader has been elected yet.')
+      : html`<div class="terms">
+          ${table({
+            label: 'Terms',
+            rows: cluster.terms,
+            key: (term) => term.term,
+            columns: [
+              { title: 'Term', cell: (term) => count(term.term) },
+              { title: 'Leader', cell: (term) => nameOf(cluster, term.leader) },
+              { title: 'Elected', cell: (term) => ago(term.ageSeconds) },
+              {
+                title: 'Leaderless before',
+                numeric: true,
+                cell: (term) => (term.leaderlessSeconds ? latency(term.leaderlessSeconds) : 'No'),
+              },
+            ],
+          })}
+        </div>`,
+  );
+}
+
+/**
+ * The snapshots that are on their way to lagging members.
+ *
+ * @param {Cluster} cluster
+ */
+export function snapshotsCard(cluster) {
+  const members = answering(cluster);
+  const sent = members.flatMap((from) => from.sendingSnapshots.map((each) => ({ from, ...each })));
+  // A sender of an older release tells nothing.
+  const received = members.filter(
+    (member) => member.receivingSnapshot && !sent.some((each) => each.to === member.id),
+  );
+  return card(
+    { title: 'Snapshots under way', hint: 'For a member that lags beyond the log', flush: true },
+    sent.length + received.length === 0
+      ? quiet('check', 'No member is receiving a snapshot.')
+      : html`<ul class="transfers">
+          ${sent.map(({ from, to, sent }) => {
+            // The stream is about as large as the data; its exact size is known only at its end.
+            const total = Math.max(sent, from.dataSize, 1);
+            return html`<li>
+              <div class="spread">
+                <strong>${from.name} to ${nameOf(cluster, to)}</strong>
+                <span class="muted">${size(sent)} of about ${size(total)}</span>
+              </div>
+              ${meter(sent / total, `Snapshot for ${nameOf(cluster, to)}`)}
+            </li>`;
+          })}
+          ${received.map((member) => html`<li><strong>${member.name}</strong> is receiving one</li>`)}
+        </ul>`,
+  );
+}
+
+/**
+ * The body of a card that has nothing to list.
+ *
+ * @param {Parameters<typeof icon>[0]} symbol
+ * @param {string} text
+ */
+export function quiet(symbol, text) {
+  return html`<p class="quiet-line">${icon(symbol)}<span>${text}</span></p>`;
+}

@@ -1,0 +1,175 @@
+import { html, nothing } from 'lit';
+import { get, request } from '../lib/api.js';
+import { Page } from '../lib/element.js';
+import { plural } from '../lib/format.js';
+import { navigate } from '../lib/router.js';
+import { lines } from '../lib/streams.js';
+import { failure, loading, pageHeader } from '../ui/parts.js';
+import { staleNotice } from '../ui/stale.js';
+import { drain, undrain } from './services/drain.js';
+import { instancesCard } from './services/instances.js';
+import { serviceList } from './services/list.js';
+import { API, LiveCatalogue, MAX_SERVICES, SERVICES_STEP } from './services/live.js';
+import { filterOf, query } from './services/model.js';
+import { notices } from './services/notices.js';
+import './services/timeline.js';
+import { welcome } from './services/welcome.js';
+
+/** @import { Dns } from './services/instances.js' */
+/** @import { Filter } from './services/model.js' */
+/** @import { Findings } from './services/notices.js' */
+
+const REFRESH_MS = 2000;
+const FINDINGS_MS = 3000;
+const FINDINGS_LIMIT = 20;
+
+/** A storm of changes is drawn at most this often. */
+const DRAW_MS = 25;
+
+/** The catalogue: services, their instances, and what arrives and leaves. */
+class ServicesPage extends Page {
+  static properties = { findings: { state: true }, dns: { state: true } };
+
+  #filter = filterOf(new URLSearchParams());
+  #live = new LiveCatalogue(this.#filter, () => this.#draw());
+  #drawnAt = 0;
+  #drawing = false;
+
+  constructor() {
+    super();
+    /** @type {Findings} */
+    this.findings = {};
+    /** @type {Dns | null} */
+    this.dns = null;
+  }
+
+  connectedCallback() {
+    super.connectedCallback();
+    const { signal } = this;
+    signal.addEventListener('abort', () => this.#live.abort());
+    let opening = true;
+    lines(`${API}watch`, {
+      signal,
+      onOpen: () => (opening = true),
+      onLine: (line) => {
+        if (line.instance) {
+          this.#live.apply(line);
+        } else if (line.type === 'reset' || (line.type === 'progress' && opening)) {
+          // Only a list that is read after the stream has begun leaves no gap.
+          opening = false;
+          void this.#live.reload();
+        }
+      },
+    });
+    this.poll(REFRESH_MS, async () => {
+      if (this.hasUpdated) {
+        await Promise.all([this.#live.refresh(), this.#loadDns()]);
+      }
+    });
+    this.poll(FINDINGS_MS, () => this.#loadFindings());
+  }
+
+  /** @param {Map<PropertyKey, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('params')) {
+      const before = this.#filter.service;
+      this.#filter = filterOf(this.params);
+      void this.#live.select(this.#filter);
+      if (this.#filter.service !== before) {
+        void this.#loadDns();
+      }
+    }
+  }
+
+  #draw() {
+    if (this.#drawing) {
+      return;
+    }
+    this.#drawing = true;
+    setTimeout(
+      () => {
+        this.#drawing = false;
+        this.#drawnAt = performance.now();
+        this.requestUpdate();
+      },
+      this.#drawnAt + DRAW_MS - performance.now(),
+    );
+  }
+
+  async #loadDns() {
+    const { service } = this.#filter;
+    if (service) {
+      // The page tells of a failure once, when its lists fail.
+      const answer = await get('dns', { service }, { signal: this.signal }).catch(() => null);
+      this.dns = answer ? { ...answer, service } : this.dns;
+    }
+  }
+
+  /** Each is a supplement, which a user may lack the permission for. */
+  async #loadFindings() {
+    const list = (/** @type {string} */ path, /** @type {Record<string, boolean>} */ values) =>
+      request('GET', API + path, {
+        params: query({ ...values, limit: FINDINGS_LIMIT }),
+        signal: this.signal,
+      }).catch(() => undefined);
+    const [skipped, orphaned] = await Promise.all([list('skipped', {}), list('controls', { orphaned: true })]);
+    this.findings = { ...this.findings, skipped, orphaned };
+    const held = await list('instances', { held: true });
+    this.findings = { ...this.findings, held };
+  }
+
+  /**
+   * Changes the link of the page. Typing replaces the entry of the browser's history.
+   *
+   * @param {Partial<Filter>} changes
+   */
+  #select = (changes) => {
+    const typing = 'find' in changes || 'search' in changes;
+    navigate('services', query({ ...this.#filter, page: '', ...changes }), { replace: typing });
+  };
+
+  #showMore = () => {
+    this.#live.servicesLimit = Math.min(MAX_SERVICES, this.#live.servicesLimit + 3 * SERVICES_STEP);
+    void this.#live.refresh();
+  };
+
+  /** @param {Promise<void>} action */
+  async #after(action) {
+    await action;
+    await Promise.all([this.#live.refresh(), this.#loadFindings()]);
+  }
+
+  render() {
+    const { services, instances, timeline, error } = this.#live;
+    if (!services) {
+      return html`${pageHeader('Services', '')} ${error ? failure(error) : loading()}`;
+    }
+    const filter = this.#filter;
+    const filtered = filter.find !== '' || filter.meta.length > 0;
+    const summary = `${plural(services.totalInstances, 'instance')} in ${plural(services.total, 'service')}`;
+    const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}></mc-timeline>`;
+    return html`
+      ${pageHeader('Services', filtered ? `${summary} match` : summary)}
+      <div class="stack">
+        ${staleNotice(error)}
+        ${notices(services, this.findings, (control) => this.#after(undrain(control)))}
+        ${services.total === 0 && !filtered && !filter.service
+          ? html`${welcome()} ${timeline.length ? history : nothing}`
+          : html`<div class="services-layout">
+              ${serviceList(services, filter, this.#select, this.#showMore)}
+              <div class="stack">
+                ${instancesCard(instances, filter, {
+                  dns: this.dns?.service === filter.service ? this.dns : null,
+                  select: this.#select,
+                  drain: (instance) => this.#after(drain(instance)),
+                  undrain: (instance) => this.#after(undrain(instance)),
+                })}
+                ${history}
+              </div>
+            </div>`}
+      </div>
+    `;
+  }
+}
+
+customElements.define('mc-services-page', ServicesPage);

@@ -1,0 +1,166 @@
+import { request } from '../../lib/api.js';
+import { changeInstances, changeServices, inScope, query } from './model.js';
+
+/** @import { Change, Filter, Instances, Services } from './model.js' */
+
+export const API = '/catalogue/v1/';
+
+export const SERVICES_STEP = 100;
+export const MAX_SERVICES = 1000;
+const INSTANCES_LIMIT = 50;
+const TIMELINE_LIMIT = 50;
+
+/** More changes than this during one request are not replayed; the next request has them. */
+const MAX_RECENT = 2000;
+
+/**
+ * The lists of the page, kept current. A change of the stream is applied to them at once, so it is
+ * seen without a request, and a storm of changes causes none. The lists are also read again at
+ * intervals, since the renewal of a lease is no change; the changes that such a list is too old for
+ * are then applied again.
+ */
+export class LiveCatalogue {
+  /** @type {Services | null} */
+  services = null;
+  /** @type {Instances | null} */
+  instances = null;
+  /** @type {Change[]} The newest first. */
+  timeline = [];
+  /** @type {unknown} */
+  error = null;
+  servicesLimit = SERVICES_STEP;
+
+  /** @type {Change[]} The oldest first. */
+  #recent = [];
+  #loading = new AbortController();
+  #filter;
+  #onUpdate;
+
+  /**
+   * @param {Filter} filter
+   * @param {() => void} onUpdate
+   */
+  constructor(filter, onUpdate) {
+    this.#filter = filter;
+    this.#onUpdate = onUpdate;
+  }
+
+  /** @param {Filter} filter */
+  select(filter) {
+    if (filter.service !== this.#filter.service) {
+      this.instances = null;
+    }
+    this.#filter = filter;
+    this.timeline = this.timeline.filter((change) => inScope(change.instance, filter));
+    return this.reload();
+  }
+
+  /** Gives up the requests under way. */
+  abort() {
+    this.#loading.abort();
+    this.#loading = new AbortController();
+  }
+
+  /** Reads everything. The time of the leases comes last, since it has to wait for a leader. */
+  async reload() {
+    this.abort();
+    const { signal } = this.#loading;
+    await this.#load(() => [this.#loadServices(), this.#loadInstances(false), this.#loadTimeline()]);
+    if (!signal.aborted) {
+      await this.#load(() => [this.#loadInstances(true)]);
+    }
+  }
+
+  /** Reads the lists that can change without a change in the stream. */
+  refresh() {
+    return this.#load(() => [this.#loadServices(), this.#loadInstances(true)]);
+  }
+
+  /** @param {Change} change */
+  apply(change) {
+    this.#recent.push(change);
+    if (this.#recent.length > 2 * MAX_RECENT) {
+      this.#recent = this.#recent.slice(-MAX_RECENT);
+    }
+    if (this.services && change.revision > this.services.revision) {
+      changeServices(this.services, change, this.#filter);
+      this.services.services.splice(this.servicesLimit + SERVICES_STEP);
+    }
+    if (this.instances && change.revision > this.instances.revision) {
+      changeInstances(this.instances, change, this.#filter);
+      this.instances.instances.splice(2 * INSTANCES_LIMIT);
+    }
+    if (inScope(change.instance, this.#filter)) {
+      const key = changeKey(change);
+      const others = this.timeline.filter((each) => each.revision !== change.revision || changeKey(each) !== key);
+      this.timeline = [change, ...others].slice(0, TIMELINE_LIMIT);
+    }
+    this.#onUpdate();
+  }
+
+  /** @param {() => Promise<void>[]} start */
+  async #load(start) {
+    const { signal } = this.#loading;
+    try {
+      await Promise.all(start().map((part) => part.then(this.#onUpdate)));
+      this.error = null;
+    } catch (error) {
+      this.error = signal.aborted ? this.error : error;
+    }
+    this.#onUpdate();
+  }
+
+  async #loadServices() {
+    const { find, meta } = this.#filter;
+    /** @type {Services} */
+    const list = await this.#get('services', { search: find, meta, limit: this.servicesLimit });
+    this.#since(list.revision).forEach((change) => changeServices(list, change, this.#filter));
+    list.services.splice(this.servicesLimit + SERVICES_STEP);
+    this.services = list;
+  }
+
+  /** @param {boolean} ttl */
+  async #loadInstances(ttl) {
+    const { service, search, status, meta, page } = this.#filter;
+    /** @type {Instances} */
+    const list = await this.#get('instances', { service, search, status, meta, page, ttl, limit: INSTANCES_LIMIT });
+    const known = new Map(this.instances?.instances.map(({ lease }) => [lease?.id, lease]));
+    for (const { lease } of list.instances) {
+      if (lease?.remainingMs !== undefined) {
+        lease.until = performance.now() + lease.remainingMs;
+      } else if (lease && !ttl) {
+        Object.assign(lease, known.get(lease.id));
+      }
+    }
+    this.#since(list.revision).forEach((change) => changeInstances(list, change, this.#filter));
+    list.instances.splice(2 * INSTANCES_LIMIT);
+    this.instances = list;
+  }
+
+  async #loadTimeline() {
+    const { service, meta } = this.#filter;
+    /** @type {{revision: number, changes: Change[]}} */
+    const list = await this.#get('changes', { service, meta, limit: TIMELINE_LIMIT });
+    const newer = this.#since(list.revision).filter((change) => inScope(change.instance, this.#filter));
+    const all = [...newer.reverse(), ...list.changes];
+    this.timeline = [...new Map(all.map((change) => [changeKey(change), change])).values()].slice(0, TIMELINE_LIMIT);
+  }
+
+  /** @param {number} revision */
+  #since(revision) {
+    return this.#recent.filter((change) => change.revision > revision);
+  }
+
+  /**
+   * @param {string} path
+   * @param {Parameters<typeof query>[0]} values
+   */
+  #get(path, values) {
+    return request('GET', API + path, { params: query(values), signal: this.#loading.signal });
+  }
+}
+
+/** @param {Change} change */
+export function changeKey({ revision, type, instance }) {
+  return `${revision} ${type} ${instance.key}`;
+}

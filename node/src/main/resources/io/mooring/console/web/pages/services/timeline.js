@@ -1,0 +1,84 @@
+import { html, nothing } from 'lit';
+import { repeat } from 'lit/directives/repeat.js';
+import { Element } from '../../lib/element.js';
+import { clock } from '../../lib/format.js';
+import { icon } from '../../ui/icons.js';
+import { card } from '../../ui/parts.js';
+import { serviceLink, STATUSES } from './labels.js';
+import { changeKey } from './live.js';
+
+/** @import { Change } from './model.js' */
+
+const MARKS = /** @type {const} */ ({
+  arrived: ['arrow-up', 'ok'],
+  left: ['arrow-down', 'bad'],
+  changed: ['refresh', 'info'],
+});
+
+/** The latest arrivals, departures and changes. It can be paused, to read it during a storm. */
+class Timeline extends Element {
+  static properties = { changes: { attribute: false }, service: {}, paused: { state: true } };
+
+  constructor() {
+    super();
+    /** @type {Change[]} The newest first. */
+    this.changes = [];
+    /** The selected service, or empty. */
+    this.service = '';
+    /** @type {Change[] | null} What is shown while it is paused. */
+    this.paused = null;
+  }
+
+  /** @param {Map<PropertyKey, unknown>} changed */
+  willUpdate(changed) {
+    if (changed.has('service')) {
+      this.paused = null;
+    }
+  }
+
+  render() {
+    const changes = this.paused ?? this.changes;
+    const toggle = html`<button class="small quiet" @click=${() => (this.paused = this.paused ? null : this.changes)}>
+      ${icon(this.paused ? 'play' : 'pause')} ${this.paused ? 'Resume' : 'Pause'}
+    </button>`;
+    return card(
+      { title: 'Timeline', hint: this.paused ? 'Paused' : 'Arrivals and departures, live', actions: toggle, flush: true },
+      changes.length === 0
+        ? html`<p class="timeline-empty muted">This member has seen none lately.</p>`
+        : html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
+            ${repeat(changes, changeKey, (change) => this.#entry(change))}
+          </ol>`,
+    );
+  }
+
+  /** @param {Change} change */
+  #entry(change) {
+    const { instance, time, type } = change;
+    const [symbol, tone] = MARKS[type];
+    return html`<li class="tone-${tone}">
+      <time class="muted num" datetime=${time} title=${time}>${clock(Date.parse(time))}</time>
+      <span class="mark">${icon(symbol)}</span>
+      <span class="what">
+        <span class="mono">${instance.address || instance.id}</span>
+        ${this.service
+          ? nothing
+          : html`<span class="muted">of</span> <a href=${serviceLink(instance.service)}>${instance.service}</a>`}
+        ${describe(change)}
+      </span>
+    </li>`;
+  }
+}
+
+/** @param {Change} change */
+function describe({ type, instance, previous }) {
+  const status = STATUSES[instance.status][0].toLowerCase();
+  if (type !== 'changed') {
+    return type === 'arrived' && instance.status !== 'UP' ? `arrived, ${status}` : type;
+  }
+  if (previous?.status !== instance.status) {
+    return `is ${status}`;
+  }
+  return previous.lease?.id === instance.lease?.id ? 'changed' : 'has a new lease';
+}
+
+customElements.define('mc-timeline', Timeline);

@@ -1,0 +1,42 @@
+import { html, nothing } from 'lit';
+import { session } from '../../lib/session.js';
+import { card, copyButton, empty } from '../../ui/parts.js';
+
+const JAVA = `client.registry().register(
+    ServiceInstance.builder("pay", "grpc://10.0.0.7:9000")
+        .zone("eu-1")
+        .build());`;
+
+/** What the page shows while no service is registered. */
+export function welcome() {
+  const user = session.authEnabled ? ' --user NAME' : '';
+  const shell = `etcdctl --endpoints ${location.origin}${user} \\
+  put /services/pay/10.0.0.7:9000 \\
+  '{"name":"pay","endpoints":["grpc://10.0.0.7:9000"]}'`;
+  return html`
+    ${empty(
+      'services',
+      'No service is registered yet',
+      html`An instance appears here as soon as it registers.
+      ${session.root ? nothing : 'You see only those whose keys you may read.'}`,
+    )}
+    <div class="grid">
+      ${card(
+        { title: 'Try it from a shell', hint: 'Without a lease it stays until you delete it', actions: copyButton(shell, 'Copy the command') },
+        html`<pre class="code" tabindex="0">${shell}</pre>`,
+      )}
+      ${card(
+        { title: 'From Java', hint: 'The client keeps its lease alive', actions: copyButton(JAVA, 'Copy the code') },
+        html`<pre class="code" tabindex="0">${JAVA}</pre>`,
+      )}
+      ${card(
+        { title: 'From a framework', hint: 'With no change to its code' },
+        html`<p>
+          Point its etcd registry at <span class="mono">${location.host}</span>. Kratos, go-micro,
+          Kitex, Hertz, Dubbo and SkyDNS are found at their default prefixes. For go-zero and etcd’s
+          Go resolver, name the prefix on each member, as in <code>--catalogue-prefixes go-zero=user.rpc</code>.
+        </p>`,
+      )}
+    </div>
+  `;
+}
