@@ -42,8 +42,10 @@ final class Browser implements AutoCloseable {
   private static final String RUN_AXE =
       """
       document.getAnimations().filter(a => a instanceof CSSTransition).forEach(a => a.finish());
-      return axe.run({runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa']}).then(result =>
-          result.violations.flatMap(v => v.nodes.map(n => `${v.id}: ${n.html} ${n.failureSummary}`)));
+      const runOnly = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
+      // To preload style sheets, axe would copy them into the page, against the CSP.
+      const {violations} = await axe.run({runOnly, preload: false});
+      return violations.flatMap(v => v.nodes.map(n => `${v.id}: ${n.html} ${n.failureSummary}`));
       """;
 
   /** Debian's, so that Selenium downloads none. */

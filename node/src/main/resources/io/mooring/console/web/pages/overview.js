@@ -160,7 +160,7 @@ function more(page, text) {
 function verdict({ members, term }, found, stale) {
   const { voters, up, spare } = quorum(members);
   const leader = members.find((member) => member.leader);
-  const tone = stale ? 'plain' : (found[0]?.tone ?? 'ok');
+  const tone = stale ? 'plain' : (found.at(0)?.tone ?? 'ok');
   const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Refusing writes' : 'Unavailable' };
   const reserve = spare > 0 ? `; ${spare} may fail` : spare === 0 && voters > 1 ? '; no other may fail' : '';
   return html`<div class="verdict tone-${tone}">

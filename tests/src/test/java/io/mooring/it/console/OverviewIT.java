@@ -1,0 +1,95 @@
+package io.mooring.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The first page, on a cluster that is well and on one that is not. */
+@Tag("long")
+@ExtendWith(ConsoleExtension.class)
+class OverviewIT {
+
+  private static final String MEMBERS = "[aria-label=Members] tbody";
+
+  @Test
+  void aFollowerShowsTheWholeCluster(Browser browser, ConsoleCluster cluster) {
+    String markup = "!<img src=x onerror=alert(1)>"; // sorts before the services of other tests
+    JsonObject instance = JsonObject.of("id", "1", "name", markup, "Addr", "10.0.0.1:80");
+    cluster.put(
+        "/services/" + markup + "/1",
+        instance.put("endpoints", List.of("http://10.0.0.1:80")).encode());
+
+    browser.visit(cluster.url((cluster.leader() + 1) % 3) + "/");
+    browser.awaitText(".verdict", "Healthy", "3 of 3 voting members up; 1 may fail");
+    browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");
+    browser.awaitText(".tiles", markup, "1 up");
+    browser.find("mc-chart canvas");
+    browser.checkAccessibility();
+
+    browser.click(".tiles a");
+    browser.awaitText("mc-services-page", markup, "10.0.0.1:80");
+    cluster.rpc(
+        "kv/deleterange",
+        JsonObject.of("key", ConsoleCluster.base64("/services/" + markup + "/1")));
+  }
+
+  @Test
+  void theChartsShowRatesAndQuantilesOfAllMembers(Browser browser, ConsoleCluster cluster) {
+    browser.open(cluster.url(0), "overview");
+    Object points =
+        browser.script(
+            """
+            const {History} = await import('./pages/overview/traffic.js');
+            const took = (fast, slow) => ({bounds: [1, 3], counts: [fast, slow, 0], seconds: fast + 3 * slow});
+            const member = (id, uptimeSeconds, fast, slow) =>
+                ({id, uptimeSeconds, traffic: {reads: took(0, 0), writes: took(fast, slow), renewals: 0, failed: 0}});
+            const history = new History();
+            history.add([member('a', 10, 500, 0), member('b', 50, 0, 7)], 100);
+            history.add([member('a', 12, 598, 0), member('b', 52, 0, 9)], 102);
+            history.add([member('a', 14, 608, 0), member('b', 1, 0, 0)], 104); // b has restarted
+            history.add([member('a', 74, 999, 0)], 164); // the tab was hidden
+            return history.points.map(p => [p.time, p.writes, p.writeMean, p.writeP99, p.readMean].join());
+            """);
+    assertThat(points).isEqualTo(List.of("102,50,1.04,2,", "104,5,1,0.99,", "164,,,,"));
+  }
+
+  @Test
+  void itReportsAnAlarmAKilledLeaderAndTheLossOfItsOwnMember(Browser browser) {
+    browser.allowFailedRequests();
+    try (ConsoleCluster cluster = ConsoleCluster.start(3)) {
+      int leader = cluster.leader();
+      int follower = (leader + 1) % 3;
+      browser.open(cluster.url(leader), "overview");
+      browser.awaitText(".verdict", "Healthy");
+
+      cluster.kill(leader);
+      browser.awaitText(".connection", "The console has lost", "Open this page on");
+      browser.awaitText(".verdict", "Unknown");
+      browser.checkAccessibility();
+      cluster.restart(leader);
+      browser.awaitText(".verdict", "Healthy");
+      browser.awaitNoText(".connection", "lost");
+
+      String id = Long.toUnsignedString(cluster.servers().memberId(follower));
+      JsonObject alarm = JsonObject.of("action", "ACTIVATE", "memberID", id, "alarm", "CORRUPT");
+      cluster.rpc("maintenance/alarm", alarm);
+      browser.awaitText("main", "Refusing writes", "Alarm CORRUPT", "etcdctl alarm disarm");
+      cluster.rpc("maintenance/alarm", alarm.put("action", "DEACTIVATE"));
+      browser.awaitText(".verdict", "Healthy");
+
+      int next = cluster.leader();
+      int watching = (next + 1) % 3;
+      browser.open(cluster.url(watching), "overview");
+      cluster.kill(next);
+      browser.awaitText(".verdict", "Needs attention", "2 of 3 voting members up", "leads in term");
+      browser.awaitText(MEMBERS, "Unreachable", "Leader");
+
+      cluster.kill((next + 2) % 3);
+      browser.awaitText("main", "Unavailable", "There is no leader", "a leader needs 2");
+    }
+  }
+}
