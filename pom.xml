@@ -81,6 +81,7 @@
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <dnsjava.version>3.7.1</dnsjava.version>
     <archunit.version>1.5.0</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
     <!-- What the relocated client is tested beside: Vert.x 4 with Netty 4.1, and protobuf 3. -->
@@ -390,6 +391,11 @@
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
         <version>${awaitility.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dnsjava</groupId>
+        <artifactId>dnsjava</artifactId>
+        <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

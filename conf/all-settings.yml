@@ -282,6 +282,26 @@
 # work to hash a password, as a power of 2: 4 to 31
 #bcrypt-cost: 10
 
+# DNS
+
+# HOST:PORT where services are answered over UDP and TCP
+#listen-dns:
+
+# services are <name>.service.<domain>
+#dns-domain: mooring
+
+# how long answers may be cached, also negative ones
+#dns-ttl: 1s
+
+# key prefixes of the instances to serve (default all; with users, none)
+#dns-prefixes:
+
+# UDP answers a second to one address; 0: no limit
+#dns-rate-limit: 1000
+
+# largest UDP answer with EDNS: 512 to 16384
+#dns-max-udp-bytes: 1232
+
 # Other
 
 # Name=true,...; known names only, all noted

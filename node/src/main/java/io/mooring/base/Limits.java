@@ -294,5 +294,25 @@ public final class Limits {
   /** See {@link #LARGE_DELETE_BYTES}. */
   public static final int LARGE_DELETE_BYTES_HEAP_PART = 16;
 
+  // DNS
+
+  /** Datagrams a second to one address. Of further queries, half are told to use TCP. */
+  public static final int DNS_RATE = 1_000;
+
+  /** TCP connections. A further one closes that which has been idle for longest. */
+  public static final int DNS_CONNECTIONS = 128;
+
+  /** See {@link #DNS_CONNECTIONS}; one whose client does not read takes 128 KiB. */
+  public static final int DNS_CONNECTIONS_HEAP_PART = 16;
+
+  /** Time without a whole query after which a TCP connection closes. */
+  public static final int DNS_IDLE_SECONDS = 10;
+
+  /** A query. A larger one counts as malformed. */
+  public static final int DNS_QUERY_BYTES = 2 << 10;
+
+  /** Instances of a service from which one response is made. Of more, a sample is taken. */
+  public static final int DNS_INSTANCES = 10_000;
+
   private Limits() {}
 }

@@ -56,6 +56,7 @@ public record Flag(
     CATALOGUE("Catalogue of services"),
     LOGGING("Logging and metrics"),
     SECURITY("Security"),
+    DNS("DNS"),
     OTHER("Other");
 
     private final String title;

@@ -31,6 +31,7 @@ public final class FlagCatalogue {
     catalogue();
     logging();
     security();
+    dns();
     other();
     legacy();
   }
@@ -347,6 +348,21 @@ public final class FlagCatalogue {
         "simple, or jwt,sign-method=RS256,pub-key=F,priv-key=F,ttl=5m");
     honoured("auth-token-ttl", Kind.NUMBER, "300", "seconds without use that end a simple token");
     honoured("bcrypt-cost", Kind.NUMBER, "10", "work to hash a password, as a power of 2: 4 to 31");
+  }
+
+  private void dns() {
+    group = Group.DNS;
+    honoured("listen-dns", Kind.TEXT, "", "HOST:PORT where services are answered over UDP and TCP");
+    honoured("dns-domain", Kind.TEXT, "mooring", "services are <name>.service.<domain>");
+    honoured("dns-ttl", Kind.DURATION, "1s", "how long answers may be cached, also negative ones");
+    honoured(
+        "dns-prefixes",
+        Kind.LIST,
+        "",
+        "key prefixes of the instances to serve (default all; with users, none)");
+    honoured(
+        "dns-rate-limit", Kind.NUMBER, "1000", "UDP answers a second to one address; 0: no limit");
+    honoured("dns-max-udp-bytes", Kind.BYTES, "1232", "largest UDP answer with EDNS: 512 to 16384");
   }
 
   private void other() {

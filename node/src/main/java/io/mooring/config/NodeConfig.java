@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param logs log output and metrics
  * @param tls certificates, and which ones of others are accepted
  * @param disk where the log is, and whether it is synced
+ * @param dns the DNS server
  * @param warnings for the log: settings that are ignored, or used otherwise than they are written
  */
 public record NodeConfig(
@@ -53,6 +54,7 @@ public record NodeConfig(
     Logs logs,
     TlsSettings tls,
     Disk disk,
+    DnsSettings dns,
     List<String> warnings) {
 
   /**
@@ -84,6 +86,7 @@ public record NodeConfig(
         LogSettings.read(settings),
         TlsSettings.read(settings, dataDir, urls),
         Disk.read(settings, engines),
+        DnsSettings.read(settings),
         settings.warnings()); // last, since reading the others adds to them
   }
 
@@ -199,6 +202,7 @@ public record NodeConfig(
         logs,
         tls,
         disk,
+        dns,
         warnings);
   }
 

@@ -16,6 +16,8 @@ import io.mooring.lease.LeaseVerticle;
 import io.mooring.machine.Outcome;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.metrics.DnsMetrics;
+import io.mooring.net.dns.DnsServer;
 import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ClientListener;
@@ -43,6 +45,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>{@link MemberCore}: Raft listens for the other members and replays the log;
  *   <li>{@link LeaseVerticle}: the log reports whether there is a leader;
+ *   <li>{@link DnsServer}: it answers SERVFAIL for services until the catalogue has its keys;
  *   <li>the metrics URLs: a monitor sees a member that runs and is not healthy yet, as with etcd;
  *   <li>the member waits for the end of the replay, for which it may need a quorum;
  *   <li>the {@link Catalogue} begins to read its keys, in the background;
@@ -113,6 +116,7 @@ final class Assembly {
     undo.push(logins::close);
     Catalogue catalogue = newCatalogue();
     undo.push(catalogue::close);
+    DnsServer dns = config.dns().listen() == null ? null : startDns(catalogue);
     ClientApi api = new ClientApi(core, background, readers, calls, logins, catalogue);
     InternalListeners metrics =
         Futures.await(
@@ -144,7 +148,8 @@ final class Assembly {
                 api::handlersOf),
             "listening for clients");
     loops.connections().limit(clients.ports(), core.resources());
-    return new Node(core, readers, tasks, stopBackground, closeMetrics, logins, catalogue, clients);
+    return new Node(
+        core, readers, tasks, stopBackground, closeMetrics, logins, catalogue, dns, clients);
   }
 
   private Catalogue newCatalogue() {
@@ -154,6 +159,19 @@ final class Assembly {
         core.apply()::view,
         System::currentTimeMillis,
         core.threadPrefix() + "catalogue");
+  }
+
+  private DnsServer startDns(Catalogue catalogue) {
+    DnsServer dns =
+        DnsServer.start(
+            config.dns(),
+            catalogue,
+            () -> core.apply().view().auth().enabled(),
+            core.resources(),
+            core.threadPrefix() + "dns");
+    undo.push(dns::close);
+    DnsMetrics.register(core.metrics(), dns.meter());
+    return dns;
   }
 
   private Logins startLogins(Readers readers, LongSupplier nowNs) {

@@ -6,6 +6,7 @@ import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
+import io.mooring.net.dns.DnsServer;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -164,11 +165,16 @@ public final class ControlledMember implements AutoCloseable {
 
   /** Stops all event loops, and returns when they stand. Sockets stay open, as after SIGSTOP. */
   public void pause() {
-    Loops loops = core().loops();
+    List<Executor> loops = new ArrayList<>(core().loops().eventLoops());
+    Node node = member.node();
+    DnsServer dns = node == null ? null : node.dns();
+    if (dns != null) {
+      loops.add(dns.executor());
+    }
     if (resumed == null) {
       CompletableFuture<Void> end = new CompletableFuture<>();
       resumed = end;
-      runOnAll(loops.eventLoops(), end::join);
+      runOnAll(loops, end::join);
     }
   }
 

@@ -3,7 +3,9 @@ package io.mooring.member;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -24,6 +26,7 @@ import java.util.stream.Collectors;
 public final class FreePorts {
 
   private static final int CONNECT_TIMEOUT_MS = 5_000;
+  private static final int UDP_ATTEMPTS = 20;
 
   private FreePorts() {}
 
@@ -49,7 +52,33 @@ public final class FreePorts {
             .equals(urls.advertisePeer())) {
       flags.put("initial-cluster", ""); // stands for this member alone, at its advertised URLs
     }
+    InetSocketAddress dns = config.dns().listen();
+    if (dns != null && dns.getPort() == 0) {
+      flags.put("listen-dns", withDnsPort(dns.getAddress()));
+    }
     return flags;
+  }
+
+  private static String withDnsPort(InetAddress host) {
+    try {
+      int port = reserve(host);
+      for (int i = 0; i < UDP_ATTEMPTS && !isFreeForUdp(host, port); i++) {
+        port = reserve(host);
+      }
+      return NetUtil.toSocketAddressString(new InetSocketAddress(host, port));
+    } catch (IOException e) {
+      throw new StartException(
+          "listen-dns: " + host.getHostAddress() + ": cannot listen: " + e.getMessage());
+    }
+  }
+
+  /** Returns whether a port could be bound for UDP just now. */
+  public static boolean isFreeForUdp(InetAddress host, int port) {
+    try (DatagramSocket probe = new DatagramSocket(port, host)) {
+      return probe.isBound();
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Whether one of these URLs has port 0. */

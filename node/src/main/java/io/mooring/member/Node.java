@@ -13,6 +13,7 @@ import io.mooring.member.bootstrap.RegistryDiscovery;
 import io.mooring.member.bootstrap.SrvDiscovery;
 import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.net.dial.SrvResolver;
+import io.mooring.net.dns.DnsServer;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ClientServer;
 import io.mooring.raft.RaftDriver;
@@ -22,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +42,7 @@ public final class Node implements AutoCloseable {
   private final Runnable closeMetrics;
   private final Logins logins;
   private final Catalogue catalogue;
+  private final @Nullable DnsServer dns;
   private final ClientServer clients;
   private boolean closed;
 
@@ -52,6 +55,7 @@ public final class Node implements AutoCloseable {
       Runnable closeMetrics,
       Logins logins,
       Catalogue catalogue,
+      @Nullable DnsServer dns,
       ClientServer clients) {
     this.core = core;
     this.readers = readers;
@@ -60,6 +64,7 @@ public final class Node implements AutoCloseable {
     this.closeMetrics = closeMetrics;
     this.logins = logins;
     this.catalogue = catalogue;
+    this.dns = dns;
     this.clients = clients;
   }
 
@@ -94,7 +99,7 @@ public final class Node implements AutoCloseable {
   static Node start(NodeConfig config, Host host, Consumer<MemberCore> checked) {
     FirstFault fatal = new FirstFault(host.fatal());
     MemberTls tls = MemberTls.open(config);
-    ListenAddresses.checkFree(config.urls());
+    ListenAddresses.checkFree(config.urls(), config.dns().listen());
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     Loops loops =
         Loops.start(
@@ -127,6 +132,11 @@ public final class Node implements AutoCloseable {
 
   MemberCore core() {
     return core;
+  }
+
+  /** Null if the member does not answer DNS. */
+  @Nullable DnsServer dns() {
+    return dns;
   }
 
   BackgroundTasks tasks() {
@@ -173,6 +183,7 @@ public final class Node implements AutoCloseable {
             "closing the client listeners",
             () -> Futures.await(clients.stop(), "closing the client listeners"))
         .then("ending the threads for logins", logins::close)
+        .then("closing the DNS server", dns == null ? () -> {} : dns::close)
         .then("closing the catalogue", catalogue::close)
         .then("closing the metrics listeners", closeMetrics)
         .then("stopping the periodic tasks", stopBackground)

@@ -46,7 +46,7 @@ final class ImportRules {
 
       # serving clients
       console   net.catalogue
-      net.http   net.gateway
+      net.http   net.gateway   net.dns
       net.grpc
       service
       auth   backup   background   watch

@@ -3,8 +3,10 @@ package io.mooring.member.listeners;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig.Urls;
+import io.netty.util.NetUtil;
 import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Turns listen URLs into addresses, and checks them before the data directory is touched. */
 public final class ListenAddresses {
@@ -54,17 +57,33 @@ public final class ListenAddresses {
    * Checks that every listen address can be bound. If another process binds one of them before this
    * member does, the start fails later, with the same message.
    *
+   * @param dns the address of the DNS server; null for none
    * @throws StartException names the flag and the address
    */
-  public static void checkFree(Urls urls) {
+  public static void checkFree(Urls urls, @Nullable InetSocketAddress dns) {
     List<ServerSocket> held = new ArrayList<>();
     try {
       check("listen-client-urls", onePerAddress(urls.listenClient()), held);
       check("listen-client-http-urls", onePerAddress(urls.listenHttp()), held);
       check("listen-peer-urls", urls.listenPeer(), held);
       check("listen-metrics-urls", urls.listenMetrics(), held);
+      if (dns != null) {
+        checkDns(dns);
+      }
     } finally {
       held.forEach(ListenAddresses::close);
+    }
+  }
+
+  private static void checkDns(InetSocketAddress address) {
+    try (ServerSocket tcp = new ServerSocket()) {
+      tcp.setReuseAddress(true);
+      tcp.bind(address);
+      new DatagramSocket(address).close();
+    } catch (IOException e) {
+      throw new StartException(
+          "listen-dns: %s: cannot listen: %s"
+              .formatted(NetUtil.toSocketAddressString(address), e.getMessage()));
     }
   }
 

@@ -1,0 +1,87 @@
+package io.mooring.config;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The DNS server for the services of the catalogue.
+ *
+ * @param listen its address, whose port may be 0; null for no server
+ * @param domain the labels of its domain from the left, in lower case
+ * @param ttlSeconds how long answers may be cached, also negative ones
+ * @param prefixes only instances whose keys begin with one of these are served; if it is empty, all
+ *     are without users and none are with users
+ * @param rateLimit datagrams a second to one address; 0 for no limit
+ * @param maxUdpBytes size of a datagram, if the client accepts as much
+ */
+public record DnsSettings(
+    @Nullable InetSocketAddress listen,
+    List<String> domain,
+    int ttlSeconds,
+    List<String> prefixes,
+    int rateLimit,
+    int maxUdpBytes) {
+
+  /** Leaves room for the longest name below it. */
+  private static final int MAX_DOMAIN_LENGTH = 100;
+
+  private static final long MAX_TTL_NS = TimeUnit.DAYS.toNanos(1);
+
+  static DnsSettings read(Settings settings) {
+    InetSocketAddress listen = listen(settings.get("listen-dns"));
+    if (listen != null && !settings.get("catalogue").isTrue()) {
+      throw settings.get("listen-dns").refuse("needs the catalogue, which is turned off");
+    }
+    return new DnsSettings(
+        listen,
+        domain(settings.get("dns-domain")),
+        ttlSeconds(settings.get("dns-ttl")),
+        settings.get("dns-prefixes").list(),
+        (int) settings.get("dns-rate-limit").number(0, 10_000_000),
+        (int) settings.get("dns-max-udp-bytes").number(512, 16 << 10));
+  }
+
+  private static @Nullable InetSocketAddress listen(Setting setting) {
+    if (setting.text().isEmpty()) {
+      return null;
+    }
+    Matcher parts = Pattern.compile("(\\[.+]|[^:]+):([0-9]{1,5})").matcher(setting.text());
+    String rule = "must be an IP address and a port, such as 127.0.0.1:8600 or [::]:53";
+    if (!parts.matches() || Integer.parseInt(parts.group(2)) > 65_535) {
+      throw setting.refuse(rule);
+    }
+    String host = parts.group(1).equalsIgnoreCase("localhost") ? "127.0.0.1" : parts.group(1);
+    InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+    if (address == null) {
+      throw setting.refuse(rule);
+    }
+    return new InetSocketAddress(address, Integer.parseInt(parts.group(2)));
+  }
+
+  private static List<String> domain(Setting setting) {
+    String domain = setting.text().toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+    List<String> labels = List.of(domain.split("\\.", -1));
+    if (domain.length() > MAX_DOMAIN_LENGTH
+        || !labels.stream().allMatch(label -> label.matches("(?!-)[a-z0-9-]{1,63}(?<!-)"))) {
+      throw setting.refuse(
+          "must be a domain such as mooring.internal, of at most %d characters"
+              .formatted(MAX_DOMAIN_LENGTH));
+    }
+    return labels;
+  }
+
+  private static int ttlSeconds(Setting setting) {
+    long ns = setting.durationNs();
+    if (ns > MAX_TTL_NS || ns % TimeUnit.SECONDS.toNanos(1) != 0) {
+      throw setting.refuse("must be whole seconds from 0s to 24h");
+    }
+    return (int) TimeUnit.NANOSECONDS.toSeconds(ns);
+  }
+}

@@ -1,0 +1,121 @@
+package io.mooring.net.dns;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Writes one response after another into the same buffer: {@link #begin}, the records in the order
+ * of their sections, {@link #end}. Names are pointers wherever the RFCs allow it, which Netty's
+ * encoder cannot do; so 1,232 bytes hold 73 addresses instead of 30.
+ */
+final class ResponseWriter {
+
+  /** The sections, with the offsets of their counts in the header. */
+  enum Section {
+    ANSWER(6),
+    AUTHORITY(8),
+    ADDITIONAL(10);
+
+    private final int countOffset;
+
+    Section(int countOffset) {
+      this.countOffset = countOffset;
+    }
+  }
+
+  /** A record without its data: a pointer as its name, type, class, TTL and length. */
+  private static final int RECORD_BYTES = 12;
+
+  private static final int OPT_BYTES = 11;
+  private static final int FLAGS_OFFSET = 2;
+
+  private final ByteBuffer out = ByteBuffer.allocate(Wire.MAX_TCP_BYTES);
+  private final int ttlSeconds;
+  private final int maxUdpBytes;
+  private int capacity;
+  private boolean truncated;
+
+  /**
+   * Creates a writer.
+   *
+   * @param maxUdpBytes the size that responses with EDNS state as this server's
+   */
+  ResponseWriter(int ttlSeconds, int maxUdpBytes) {
+    this.ttlSeconds = ttlSeconds;
+    this.maxUdpBytes = maxUdpBytes;
+  }
+
+  /** Writes the header and the question of a response of at most so many bytes. */
+  void begin(Query query, int maxBytes) {
+    capacity = maxBytes - (query.hasEdns() ? OPT_BYTES : 0);
+    truncated = false;
+    boolean question = query.name.length > 0;
+    out.clear().putShort((short) query.id).putShort((short) 0);
+    out.putShort((short) (question ? 1 : 0)).putShort((short) 0).putInt(0);
+    if (question) {
+      out.put(query.name).putShort((short) query.type).putShort((short) query.recordClass);
+    }
+  }
+
+  /** The offset of the next record's data. */
+  int nextDataOffset() {
+    return out.position() + RECORD_BYTES;
+  }
+
+  /**
+   * Adds a record if it fits. Otherwise the response is truncated, unless the record is only
+   * additional (RFC 2181, section 9).
+   *
+   * @param nameOffset where the message already has the record's name
+   * @return whether it fits
+   */
+  boolean add(Section section, int nameOffset, int type, byte[] data, int from, int length) {
+    if (nextDataOffset() + length > capacity) {
+      truncated |= section != Section.ADDITIONAL;
+      return false;
+    }
+    out.putInt((Wire.POINTER | nameOffset) << 16 | type).putShort((short) Wire.CLASS_IN);
+    out.putInt(ttlSeconds).putShort((short) length).put(data, from, length);
+    count(section);
+    return true;
+  }
+
+  /** Adds a record whose data is a whole array. */
+  void add(Section section, int nameOffset, int type, byte[] data) {
+    add(section, nameOffset, type, data, 0, data.length);
+  }
+
+  private void count(Section section) {
+    out.putShort(section.countOffset, (short) (out.getShort(section.countOffset) + 1));
+  }
+
+  /** Tells the client to ask again over TCP. */
+  void truncate() {
+    truncated = true;
+  }
+
+  boolean isTruncated() {
+    return truncated;
+  }
+
+  boolean hasAnswers() {
+    return out.getShort(Section.ANSWER.countOffset) != 0;
+  }
+
+  /** Returns the whole response, which is valid until the next {@link #begin}. */
+  ByteBuffer end(Query query, Rcode rcode) {
+    int flags =
+        Wire.RESPONSE
+            | (query.flags & (Wire.OPCODE | Wire.RECURSION_DESIRED | Wire.CHECKING_DISABLED))
+            | (rcode == Rcode.NOERROR || rcode == Rcode.NXDOMAIN ? Wire.AUTHORITATIVE : 0)
+            | (truncated ? Wire.TRUNCATED : 0)
+            | (rcode.number & 0xF);
+    out.putShort(FLAGS_OFFSET, (short) flags);
+    if (query.hasEdns()) {
+      out.put((byte) 0).putShort((short) Wire.OPT).putShort((short) maxUdpBytes);
+      out.putInt((rcode.number >> 4) << 24 | (query.ednsFlags & Wire.DNSSEC_OK));
+      out.putShort((short) 0);
+      count(Section.ADDITIONAL);
+    }
+    return out.flip();
+  }
+}

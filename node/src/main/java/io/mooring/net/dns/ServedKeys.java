@@ -1,0 +1,47 @@
+package io.mooring.net.dns;
+
+import com.google.protobuf.ByteString;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.registry.Instance;
+import io.mooring.registry.Service;
+import java.util.List;
+
+/** The keys whose instances DNS may show: those under the named prefixes, or all. */
+final class ServedKeys {
+
+  /** Disjoint, so that no instance counts twice. */
+  private final List<KeyRange> ranges;
+
+  ServedKeys(List<String> prefixes) {
+    this.ranges =
+        prefixes.stream()
+            .filter(own -> prefixes.stream().noneMatch(other -> isWithin(own, other)))
+            .map(prefix -> KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)))
+            .toList();
+  }
+
+  private static boolean isWithin(String prefix, String other) {
+    return prefix.length() > other.length() && prefix.startsWith(other);
+  }
+
+  boolean areNamed() {
+    return !ranges.isEmpty();
+  }
+
+  /** Whether a service has such an instance, of any status. */
+  boolean includeSomeOf(Service service) {
+    for (KeyRange range : ranges) {
+      if (service.instances().count(range.from(), range.to()) > 0) {
+        return true;
+      }
+    }
+    return ranges.isEmpty();
+  }
+
+  /** Returns those instances of a service that take traffic, as lists that are not copies. */
+  List<List<Instance>> upInstances(Service service) {
+    return ranges.isEmpty()
+        ? List.of(service.upInstances())
+        : ranges.stream().map(service::upInstances).toList();
+  }
+}

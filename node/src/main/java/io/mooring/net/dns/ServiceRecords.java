@@ -1,0 +1,101 @@
+package io.mooring.net.dns;
+
+import io.mooring.base.Limits;
+import io.mooring.net.dns.Records.Destination;
+import io.mooring.registry.Endpoint;
+import io.mooring.registry.Instance;
+import io.mooring.registry.Service;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The records of one state of a service, each kind encoded when it is first needed. One thread. */
+final class ServiceRecords {
+
+  /** Queries after which a sample is drawn anew, so that all instances get traffic. */
+  private static final int QUERIES_PER_SAMPLE = 100;
+
+  /** Weak, since the records of a service that nobody asks for outlive its state. */
+  private final WeakReference<Service> service;
+
+  private final ServedKeys served;
+  private final List<String> domain;
+  private final RandomGenerator random;
+  private @Nullable Records main;
+  private @Nullable Map<String, Records> byScheme;
+  private boolean sampled;
+  private int queries;
+
+  ServiceRecords(Service service, ServedKeys served, List<String> domain, RandomGenerator random) {
+    this.service = new WeakReference<>(service);
+    this.served = served;
+    this.domain = domain;
+    this.random = random;
+  }
+
+  /** Returns whether these records serve for one more query. */
+  boolean isCurrent(Service newest) {
+    return service.refersTo(newest) && !(sampled && ++queries >= QUERIES_PER_SAMPLE);
+  }
+
+  /** Returns the records of each instance's main endpoint. */
+  Records main(Service current) {
+    if (main == null) {
+      main = new Records(instances(current).stream().map(ServiceRecords::mainOf).toList(), domain);
+    }
+    return main;
+  }
+
+  /** Returns the records of the endpoints with a scheme; null if there is none. */
+  @Nullable Records withScheme(Service current, String scheme) {
+    if (byScheme == null) {
+      Map<String, List<Destination>> grouped = new HashMap<>();
+      for (Instance instance : instances(current)) {
+        for (Endpoint endpoint : instance.endpoints()) {
+          if (!endpoint.scheme().isEmpty()) {
+            grouped
+                .computeIfAbsent(endpoint.scheme(), any -> new ArrayList<>())
+                .add(destination(instance, endpoint.ip(), endpoint.host(), endpoint.port()));
+          }
+        }
+      }
+      Map<String, Records> encoded = new HashMap<>();
+      grouped.forEach((name, destinations) -> encoded.put(name, new Records(destinations, domain)));
+      byScheme = encoded;
+    }
+    return byScheme.get(scheme);
+  }
+
+  private static Destination mainOf(Instance instance) {
+    String host = instance.ip() == null ? instance.endpoint().host() : "";
+    return destination(instance, instance.ip(), host, instance.port());
+  }
+
+  private static Destination destination(
+      Instance instance, byte @Nullable [] ip, String host, int port) {
+    return new Destination(ip, host, port, instance.priority(), instance.weight());
+  }
+
+  /**
+   * Returns the instances that take traffic. Of more than any response holds it returns a sample,
+   * which bounds the time that a change of a very large service takes from other queries.
+   */
+  private List<Instance> instances(Service current) {
+    List<List<Instance>> parts = served.upInstances(current);
+    int step = (parts.stream().mapToInt(List::size).sum() - 1) / Limits.DNS_INSTANCES + 1;
+    sampled = step > 1;
+    List<Instance> chosen = new ArrayList<>();
+    int next = random.nextInt(step);
+    for (List<Instance> part : parts) {
+      for (; next < part.size(); next += step) {
+        chosen.add(part.get(next));
+      }
+      next -= part.size();
+    }
+    return chosen;
+  }
+}

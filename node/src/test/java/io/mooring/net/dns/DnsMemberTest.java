@@ -1,0 +1,105 @@
+package io.mooring.net.dns;
+
+import static io.mooring.net.dns.DnsFixture.query;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.mooring.MemberException;
+import io.mooring.MooringMember;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.Users;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
+
+/** DNS in a whole member, and its settings. */
+class DnsMemberTest {
+
+  @Test
+  void servesUntilUsersAreEnabledAndLeavesNoPort() throws IOException {
+    Message pay = query("pay.service.dc1.example.", Type.A);
+    InetSocketAddress dns;
+    try (MooringMember member =
+            MooringMember.builder()
+                .engine("memory")
+                .flags("--listen-dns=127.0.0.1:0", "--dns-domain=DC1.example.", "--dns-ttl=1m")
+                .set("bcrypt-cost", "4")
+                .start();
+        RawClient client = new RawClient(member.clientUrls().get(0).getPort())) {
+      int port = URI.create("dns://" + member.setting("listen-dns")).getPort();
+      InetSocketAddress address = new InetSocketAddress("127.0.0.1", port);
+      dns = address;
+      PutRequest put =
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("/services/pay/a"))
+              .setValue(ByteString.copyFromUtf8(DnsFixture.value("pay", "a", 1, "h://10.0.0.1:1")))
+              .build();
+      client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).value();
+      await()
+          .pollInterval(Duration.ofMillis(5))
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> DnsSockets.ask(address, pay).getRcode() == Rcode.NOERROR);
+      assertThat(DnsSockets.ask(dns, pay).getSection(Section.ANSWER).get(0).getTTL()).isEqualTo(60);
+      assertThat(
+              MetricsPage.of(member.clientUrls().get(0).getPort())
+                  .value("mooring_dns_responses_total{rcode=\"NOERROR\"}"))
+          .isEqualTo(2);
+
+      Users.enable(client, "secret");
+      assertThat(DnsSockets.ask(dns, pay).getRcode()).isEqualTo(Rcode.NXDOMAIN);
+    }
+    DnsSockets.bindBoth(dns);
+  }
+
+  @Test
+  void aPortThatIsTakenEndsTheStartBeforeAnyFileIsWritten(@TempDir Path data) throws IOException {
+    try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
+      String address = "127.0.0.1:" + taken.getLocalPort();
+      assertThatThrownBy(
+              () -> MooringMember.builder().dataDir(data).set("listen-dns", address).start())
+          .isInstanceOf(MemberException.class)
+          .hasMessageStartingWith("listen-dns: " + address + ": cannot listen: ");
+    }
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "listen-dns, 8600, must be an IP address and a port",
+    "listen-dns, example.com:53, must be an IP address and a port",
+    "listen-dns, ::1:53, must be an IP address and a port",
+    "listen-dns, 127.0.0.1:65536, must be an IP address and a port",
+    "dns-domain, ., must be a domain",
+    "dns-domain, a..b, must be a domain",
+    "dns-domain, a_b, must be a domain",
+    "dns-ttl, 500ms, must be whole seconds",
+    "dns-ttl, 25h, must be whole seconds",
+    "dns-rate-limit, -1, must be from 0",
+    "dns-max-udp-bytes, 511, must be from 512",
+    "catalogue, false, needs the catalogue",
+  })
+  void namesABadSetting(String flag, String value, String rule) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> MooringMember.builder().set("listen-dns", "[::1]:0").set(flag, value).build())
+        .withMessageContainingAll(flag, rule);
+  }
+}
