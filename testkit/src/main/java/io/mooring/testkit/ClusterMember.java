@@ -3,6 +3,7 @@ package io.mooring.testkit;
 import io.mooring.testkit.internal.ClusterHandle;
 import io.mooring.testkit.internal.bridge.ClusterControl;
 import io.mooring.testkit.internal.bridge.MemberIdentity;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Objects;
@@ -44,6 +45,22 @@ public final class ClusterMember {
   /** Returns where the member serves the other members. */
   public URI peerUrl() {
     return identity.peerUrl();
+  }
+
+  /**
+   * Returns where the member answers DNS, over UDP and TCP.
+   *
+   * @throws IllegalStateException unless the cluster was built with {@link
+   *     MooringCluster.Builder#dns} or the flag {@code listen-dns}
+   */
+  public InetSocketAddress dnsAddress() {
+    String address = identity.dns();
+    if (address.isEmpty()) {
+      throw new IllegalStateException(name() + " does not answer DNS: call dns() on the builder");
+    }
+    int colon = address.lastIndexOf(':');
+    return new InetSocketAddress(
+        address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
   }
 
   /** Returns false once the member is killed, stopped or has failed. A paused member is running. */

@@ -322,6 +322,14 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     /**
+     * Lets each member answer DNS on a free port of {@code 127.0.0.1}, see {@link
+     * ClusterMember#dnsAddress}. With {@link #user users}, also set the flag {@code dns-prefixes}.
+     */
+    public Builder dns() {
+      return flag("listen-dns", "127.0.0.1:0");
+    }
+
+    /**
      * Adds a user, and enables authentication. The user {@code root} may do everything; unless it
      * is added, it exists without a password. Any other user has a role of its own name.
      *

@@ -3,6 +3,7 @@ package io.mooring.testkit.internal.server;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.member.ControlledMember;
+import io.mooring.member.FreePorts;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.testkit.internal.bridge.ClientCredentials;
 import io.mooring.testkit.internal.bridge.ClusterControl;
@@ -10,6 +11,7 @@ import io.mooring.testkit.internal.bridge.ClusterSpec;
 import io.mooring.testkit.internal.bridge.LogLine;
 import io.mooring.testkit.internal.bridge.MemberIdentity;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +33,8 @@ public final class ClusterDriver implements ClusterControl {
 
   /** The clocks of the members count nanoseconds in a long, which is enough for 292 years. */
   private static final Duration MAX_TIME = Duration.ofDays(36_525);
+
+  private static final int UDP_ATTEMPTS = 20;
 
   private final ClusterLog log = new ClusterLog();
   private final Members members = new Members();
@@ -67,6 +71,7 @@ public final class ClusterDriver implements ClusterControl {
       Map<String, String> flags = new HashMap<>(shared);
       flags.putAll(spec.flags().get(index));
       flags.put("data-dir", dataDirectories.get(index).toString());
+      flags.computeIfPresent("listen-dns", (flag, address) -> withDnsPort(address.strip()));
       URI clientUrl = reserve(ca == null ? "http" : "https");
       members.add(
           new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
@@ -83,6 +88,20 @@ public final class ClusterDriver implements ClusterControl {
     ReservedPort port = new ReservedPort();
     ports.add(port);
     return port.url(scheme);
+  }
+
+  /** Replaces port 0, so that the member keeps its port across restarts. */
+  private String withDnsPort(String address) {
+    if (!address.endsWith(":0")) {
+      return address;
+    }
+    int port = reserve("dns").getPort();
+    for (int i = 0;
+        i < UDP_ATTEMPTS && !FreePorts.isFreeForUdp(InetAddress.getLoopbackAddress(), port);
+        i++) {
+      port = reserve("dns").getPort();
+    }
+    return address.substring(0, address.length() - 1) + port;
   }
 
   /** Starts all members on empty directories. */

@@ -127,7 +127,8 @@ final class MemberSlot {
   }
 
   MemberIdentity identity() {
-    return new MemberIdentity(name, id(), clientUrl, peerUrl);
+    return new MemberIdentity(
+        name, id(), clientUrl, peerUrl, flags.getOrDefault("listen-dns", "").strip());
   }
 
   /** Whether the member is starting or serving, paused or not. */
