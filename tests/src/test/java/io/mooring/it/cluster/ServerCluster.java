@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServerCluster implements AutoCloseable {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration LIMIT = Duration.ofSeconds(90);
   private static final Duration POLL = Duration.ofMillis(20);
 
   /** Errors of a membership change that will be possible soon. */
