@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 public final class HeldLeases {
 
   private static final String TOPIC = "held-leases";
-  private static final long WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long WAIT_NS = TimeUnit.SECONDS.toNanos(3);
 
   private final Inquiries inquiries;
   private final Consensus consensus;
@@ -33,7 +33,7 @@ public final class HeldLeases {
     return new JsonObject().put("ids", new JsonArray(LongStream.of(ids).boxed().toList()));
   }
 
-  /** Asks the leader once; see {@link LeaseExpiry#held}. Fails without an answer in a second. */
+  /** Asks the leader once; see {@link LeaseExpiry#held}. Fails without an answer in 3 s. */
   public Future<long[]> ask(CallContext call) {
     long leaderId = consensus.status().leaderId();
     if (leaderId == 0) {

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.base.Limits;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
-import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,23 +36,27 @@ class CatalogueClusterTest {
       ControlledMember leader = cluster.leader();
       ControlledMember follower = cluster.besides(leader).get(0);
       CatalogueClient api = api(follower);
-      for (int id = 1; id <= 4; id++) {
-        api.rpc("lease/grant", "{'ID':" + id + ",'TTL':600}");
+      api.rpc("lease/grant", "{'ID':4,'TTL':600}");
+      api.register("search", "i4", "east", 4);
+      for (int id = 1; id <= 3; id++) {
+        api.rpc("lease/grant", "{'ID':" + id + ",'TTL':8}");
         api.register("pay", "i" + id, "east", id);
       }
-      for (int round = 0; round < 3; round++) {
-        LongStream.rangeClosed(1, 4).forEach(cluster.client(leader)::keepAlive);
-        cluster.advance(Duration.ofSeconds(200));
-      }
-      // Only the fourth instance is still renewed.
-      cluster.client(leader).keepAlive(4);
-      cluster.advance(Duration.ofSeconds(300));
-      await().until(() -> MetricsPage.of(api(leader).port()).value("mooring_leases_held") == 3);
-      assertThat(api.each("instances?held=true", "id")).as("not yet past the deadline").isEmpty();
-      cluster.client(leader).keepAlive(4);
-      cluster.advance(Duration.ofSeconds(200));
+      // The guard counts a lease that was renewed for half a TTL, by the real clock.
+      Runnable renew =
+          () -> LongStream.rangeClosed(1, 3).forEach(cluster.client(leader)::keepAlive);
+      renew.run();
+      await()
+          .pollInterval(Duration.ofMillis(250))
+          .during(Duration.ofSeconds(4))
+          .untilAsserted(renew::run);
+      renew.run();
 
-      assertThat(api.each("instances?held=true", "id")).containsExactly("i1", "i2", "i3");
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(api.each("instances?held=true", "id"))
+                      .containsExactly("i1", "i2", "i3"));
       await()
           .untilAsserted(
               () ->

@@ -69,7 +69,7 @@ final class ClassRules {
                   + " .api.storage.VersionCursor .api.storage.ChangeCursor"
                   + " .api.storage.TableCursor",
               ".api.storage.. .storage.. .machine.. .apply.. .read .watch .snapshot .backup"
-                  + " .member.. .sim.. .bench.engine"),
+                  + " .registry.Reload .member.. .sim.. .bench.engine"),
           Rule.never(
               "an engine needs neither protobuf nor Vert.x",
               ".api.storage.. .storage..",

@@ -64,7 +64,8 @@ final class Services implements AutoCloseable {
               "/microservices/inventory/inventory-" + i,
               """
               {"id":"inventory-%1$d","name":"inventory","version":"v2.3.0",\
-              "metadata":{"zone":"%2$s","team":"warehouse"},"endpoints":["grpc://10.0.2.%1$d:9000"]}\
+              "metadata":{"zone":"%2$s","team":"warehouse"},\
+              "endpoints":["grpc://10.0.2.%1$d:9000"]}\
               """
                   .formatted(i, zone(i))));
       puts.add(
