@@ -25,6 +25,9 @@ final class BenchOptions {
   /** Watchers of the load {@code registry}, unless others are asked for. */
   static final int REGISTRY_WATCHERS = 200;
 
+  /** Instances of the load {@code catalogue}, unless others are asked for. */
+  static final int CATALOGUE_INSTANCES = 100_000;
+
   /** Loads that kill servers or compact their whole history. */
   private static final Set<String> DESTRUCTIVE = Set.of("cold", "failover", "purge");
 
@@ -124,6 +127,11 @@ final class BenchOptions {
     if (workloads.contains("failover") && members() < 3) {
       throw new IllegalArgumentException("failover needs a cluster: --members 3");
     }
+    if (workloads.contains("catalogue") && (has("endpoints") || has("against") || members() > 1)) {
+      throw new IllegalArgumentException(
+          "catalogue starts single members of Mooring: leave out --endpoints, --against and"
+              + " --members");
+    }
     if (has("user") && !value("user", "").contains(":")) {
       throw new IllegalArgumentException("--user is written NAME:PASSWORD");
     }
@@ -199,7 +207,9 @@ final class BenchOptions {
   /** Returns the engines to start; none when running servers are named and no engine is. */
   List<String> engines() {
     String all = has("endpoints") ? "" : String.join(",", engines);
-    String chosen = value("engines", all);
+    // The catalogue is the same on every engine.
+    boolean one = workloads.equals(List.of("catalogue")) && engines.contains("lmdb");
+    String chosen = value("engines", one ? "lmdb" : all);
     return chosen.isEmpty() ? List.of() : List.of(chosen.toLowerCase(Locale.ROOT).split(",", -1));
   }
 
@@ -309,7 +319,11 @@ final class BenchOptions {
   }
 
   int instances() {
-    return number("instances", 1_000, 1, 10_000_000);
+    return instances(1_000);
+  }
+
+  int instances(int otherwise) {
+    return number("instances", otherwise, 1, 10_000_000);
   }
 
   int watchers(int otherwise) {

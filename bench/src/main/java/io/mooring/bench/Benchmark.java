@@ -122,6 +122,7 @@ public final class Benchmark {
             case "size" -> SizeBench.SETTLE_MS / 1_000.0;
             case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
             case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
+            case "catalogue" -> 2 * START_SECONDS + CatalogueBench.seconds(options);
             case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
             case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
             case "purge" ->

@@ -35,6 +35,7 @@ interface Workload {
       case "size" -> new SizeBench(options, progress);
       case "watch" -> new WatchBench(options, connector, disk, progress);
       case "registry" -> new RegistryBench(options, connector, progress);
+      case "catalogue" -> new CatalogueBench(options, connector, progress);
       case BenchOptions.REGISTRY_CALLS ->
           new MixBench(
               "Calls of a service registry", Mix.parse(name, space), options, disk, progress);

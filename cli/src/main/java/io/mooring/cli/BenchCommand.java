@@ -55,6 +55,8 @@ import picocli.CommandLine.Spec;
                       latency to the first and the last watcher, missed events
           registry    a day of a service registry: instances with leases, watchers, a release,
                       and with --members 3 a killed leader; missed events and late expiries
+          catalogue   DNS answers a second, the time from a change to DNS and to the JSON API,
+                      and what the catalogue costs in heap and puts; on lmdb, unless --engines
           catch-up    puts beside a watcher that lags far behind, and without it
           purge       puts beside a delete of all keys, and beside their compaction
           cold        puts in the first ten seconds of new processes
@@ -144,7 +146,10 @@ final class BenchCommand implements Command {
     add("behind", "N", "revisions by which the watcher of catch-up lags [500000]");
     add("clients", "N", "simulated clients, each with one request at a time [200]");
     add("watchers", "N", "of watch and registry [1000, 200]");
-    add("instances", "N", "of registry, which always uses all members [1000]");
+    add(
+        "instances",
+        "N",
+        "of registry, which always uses all members, and catalogue [1000, 100000]");
     add("rate", "N", "requests or changes a second for latency [half of what the slowest can]");
     add("rounds", "N", "turns of each target [3]");
     add("seconds", "N", "length of each of the two phases of a turn [3]");

@@ -85,8 +85,8 @@ interface Operation {
                   + name
                   + "; there are put, get, get-serializable, range-N, range-N-paged,"
                   + " range-N-streamed, range-N-counted, txn, delete, lease, renew and"
-                  + " renew-each, and the loads watch, catch-up, purge, registry, cold, failover,"
-                  + " restart and size, which cannot be part of a mix");
+                  + " renew-each, and the loads watch, catch-up, purge, registry, catalogue, cold,"
+                  + " failover, restart and size, which cannot be part of a mix");
     };
   }
 }

@@ -4,7 +4,10 @@ import io.mooring.bench.client.Endpoint;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -23,11 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class LocalServers implements Target {
 
   private static final int STOP_SECONDS = 10;
+  private static final int UDP_ATTEMPTS = 20;
 
   private final String name;
   private final List<String> program;
   private final Path directory;
   private final List<Member> members = new ArrayList<>();
+  private final List<LocalServers> variants = new ArrayList<>();
   private boolean closed;
 
   private static final class Member {
@@ -75,6 +80,40 @@ public final class LocalServers implements Target {
     }
     for (int i = 0; i < count; i++) {
       startMember(i);
+    }
+  }
+
+  /**
+   * Starts a single member of the same program with further flags. It is closed with these servers
+   * at the latest.
+   *
+   * @param suffix for its name and its directory
+   */
+  public synchronized LocalServers startVariant(String suffix, List<String> flags)
+      throws IOException {
+    checkOpen();
+    LocalServers variant =
+        new LocalServers(
+            name + "-" + suffix,
+            Stream.concat(program.stream(), flags.stream()).toList(),
+            directory.resolve(suffix));
+    variants.add(variant);
+    variant.start(1);
+    return variant;
+  }
+
+  /** Returns an address on the loopback whose port is free for both TCP and UDP. */
+  public static InetSocketAddress freeDnsAddress() throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      InetSocketAddress address = new InetSocketAddress("127.0.0.1", freePorts(1)[0]);
+      try {
+        new DatagramSocket(address).close();
+        return address;
+      } catch (BindException taken) {
+        if (attempt == UDP_ATTEMPTS) {
+          throw taken;
+        }
+      }
     }
   }
 
@@ -222,6 +261,7 @@ public final class LocalServers implements Target {
   @Override
   public synchronized void close() {
     closed = true;
+    variants.forEach(LocalServers::close);
     List<Process> running = new ArrayList<>();
     for (Member member : members) {
       @Nullable Process process = member.process;

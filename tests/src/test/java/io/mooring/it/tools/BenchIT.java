@@ -98,6 +98,30 @@ class BenchIT {
   }
 
   @Test
+  void measuresTheCatalogue() {
+    try (ServerProcess bench =
+        bench(
+            "catalogue",
+            "--instances=250",
+            "--keys=100",
+            "--clients=4",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1")) {
+      for (String step : List.of("heap", "puts 1 of 1", "DNS and gets 1 of 1", "changes 1 of 1")) {
+        bench.awaitOutput("catalogue: " + step);
+      }
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("DNS answers, SRV +[1-9]")
+          .containsPattern("Change to stream, 99 % +[1-9]")
+          .containsPattern("Puts without catalogue +[1-9]");
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
   void drawsAGrowthCurve() throws IOException {
     Path markdown = pages.resolve("a.md");
     try (ServerProcess bench =

@@ -1,0 +1,217 @@
+package io.mooring.bench;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.ChangeProbe;
+import io.mooring.bench.load.DnsLoad;
+import io.mooring.bench.load.Instances;
+import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Recorder;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.LiveHeap;
+import io.mooring.bench.target.LocalServers;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What the catalogue and DNS give and cost. Each target gets two members with the same keys: one
+ * with the catalogue and DNS, and one without.
+ */
+final class CatalogueBench implements Workload {
+
+  private static final int LOADING_SECONDS = 300;
+
+  /** The loops of DNS and of the catalogue are small, and soon compiled. */
+  private static final int SHORT_WARM_UP_SECONDS = 2;
+
+  private final BenchOptions options;
+  private final Connector connector;
+  private final Progress progress;
+  private final Instances instances;
+  private final WarmUp warmUp;
+  private final List<String> warnings = new ArrayList<>();
+
+  private final Metric addresses = rate("DNS answers, A", "each with all addresses of a service");
+  private final Metric services = rate("DNS answers, SRV", "with the addresses of the targets");
+  private final Metric gets = rate("Gets", "of the same member, in turns with DNS");
+  private final Metric toDns = slowest("Change to DNS", "until an answer has it");
+  private final Metric toStream = slowest("Change to stream", "until the JSON API's watch has it");
+  private final Metric heap =
+      new Metric(
+          "Heap for an instance",
+          "live objects beyond those of the member without a catalogue, DNS records included",
+          Unit.BYTES,
+          false);
+  private final Metric putsOn = rate("Puts with catalogue", "to keys outside its prefixes");
+  private final Metric putsOff = rate("Puts without catalogue", "in turns with those");
+  private final Metric putsKept =
+      new Metric("Puts with it, in %", "of those without it in the same round", Unit.COUNT, true);
+
+  CatalogueBench(BenchOptions options, Connector connector, Progress progress) {
+    this.options = options;
+    this.connector = connector;
+    this.progress = progress;
+    this.instances = new Instances(options.instances(BenchOptions.CATALOGUE_INSTANCES));
+    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
+  }
+
+  private static Metric rate(String title, String explanation) {
+    return new Metric(title, explanation, Unit.PER_SECOND, true);
+  }
+
+  private static Metric slowest(String title, String explanation) {
+    return new Metric(
+        title + ", 99 %", "from sending the put " + explanation, Unit.MICROSECONDS, false);
+  }
+
+  /** Returns about how long one target takes, beside the starts of its two members. */
+  static double seconds(BenchOptions options) {
+    return options.instances(BenchOptions.CATALOGUE_INSTANCES) / 8_000.0
+        + 3.0 * (options.warmUpSeconds() + SHORT_WARM_UP_SECONDS)
+        + 6.0 * options.rounds() * options.seconds();
+  }
+
+  @Override
+  public void warmUp(Subject subject) {
+    // The members that are measured do not run yet.
+  }
+
+  @Override
+  public Section measure(List<Subject> subjects) throws IOException {
+    for (Subject subject : subjects) {
+      String target = subject.target.name();
+      progress.step(target + " starts with and without the catalogue");
+      InetSocketAddress address = LocalServers.freeDnsAddress();
+      try (Subject on =
+              start(
+                  subject,
+                  "on",
+                  "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
+                  "--dns-rate-limit=0",
+                  "--dns-max-udp-bytes=" + DnsLoad.UDP_BYTES);
+          Subject off = start(subject, "off", "--catalogue=false");
+          DnsLoad dns = new DnsLoad(address, instances)) {
+        dns.awaitAll(LOADING_SECONDS);
+        measureHeap(target, on, off);
+        measurePuts(target, on, off);
+        measureAnswers(target, on, dns);
+        measureChanges(target, on, dns);
+      }
+    }
+    warnings.addAll(warmUp.warnings());
+    return new Section(
+        "catalogue",
+        ("%,d instances in %,d services on one member. DNS over UDP with %d queries at a time and"
+                + " no rate limit; gets and puts from %,d clients; %d changes a second, one at a"
+                + " time, with no other load.")
+            .formatted(
+                instances.count(),
+                instances.services(),
+                DnsLoad.WINDOW,
+                options.clients(),
+                ChangeProbe.PER_SECOND),
+        Stream.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept)
+            .filter(metric -> !metric.targets().isEmpty())
+            .toList(),
+        List.of(),
+        Map.of(),
+        0,
+        warnings);
+  }
+
+  private Subject start(Subject model, String suffix, String... flags) throws IOException {
+    LocalServers server = model.servers().startVariant(suffix, List.of(flags));
+    Subject subject = Subject.prepare(server, connector, options.space(), options);
+    instances.register(connector, endpoint(subject));
+    return subject;
+  }
+
+  private static Endpoint endpoint(Subject subject) {
+    return subject.target.endpoints().get(0);
+  }
+
+  private void measureHeap(String target, Subject on, Subject off) {
+    progress.step("catalogue: heap, " + target);
+    try {
+      long with = LiveHeap.bytes(on.target.processes().get(0));
+      long without = LiveHeap.bytes(off.target.processes().get(0));
+      heap.add(target, (double) Math.max(0, with - without) / instances.count());
+    } catch (IOException e) {
+      warnings.add("The heap was not measured: " + e.getMessage());
+    }
+  }
+
+  private void measurePuts(String target, Subject on, Subject off) throws IOException {
+    List<Subject> both = List.of(on, off);
+    for (Subject subject : both) {
+      // Both for the same time: a store with more history is slower.
+      progress.step(subject.target.name() + " warms up");
+      subject.put(options.warmUpSeconds(), Load.Progress.NONE);
+    }
+    for (int round = 0; round < options.rounds(); round++) {
+      step("puts", round, target);
+      double[] rates = new double[2];
+      for (int i = 0; i < 2; i++) {
+        int turn = (i + round) % 2;
+        Subject.awaitRest(both);
+        rates[turn] = perSecond(both.get(turn), "put");
+      }
+      putsOn.add(target, rates[0]);
+      putsOff.add(target, rates[1]);
+      putsKept.add(target, 100 * rates[0] / Math.max(1, rates[1]));
+    }
+  }
+
+  private void measureAnswers(String target, Subject on, DnsLoad dns) throws IOException {
+    Mix get = Mix.parse("get", on.space);
+    warmUp.run(on.target, watcher -> on.load().run(get, 0, options.warmUpSeconds(), watcher));
+    for (DnsLoad.Type type : DnsLoad.Type.values()) {
+      dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, options.warmUpSeconds()));
+    }
+    for (int round = 0; round < options.rounds(); round++) {
+      step("DNS and gets", round, target);
+      addresses.add(target, perSecond(target, dns, DnsLoad.Type.A));
+      services.add(target, perSecond(target, dns, DnsLoad.Type.SRV));
+      gets.add(target, perSecond(on, "get"));
+    }
+  }
+
+  private void measureChanges(String target, Subject on, DnsLoad dns) throws IOException {
+    try (ChangeProbe probe = new ChangeProbe(connector, endpoint(on), instances, dns)) {
+      probe.run(Math.min(SHORT_WARM_UP_SECONDS, options.warmUpSeconds()));
+      for (int round = 0; round < options.rounds(); round++) {
+        step("changes", round, target);
+        ChangeProbe.Latencies latencies = probe.run(options.seconds());
+        toDns.add(target, latencies.dns().getValueAtPercentile(99));
+        toStream.add(target, latencies.stream().getValueAtPercentile(99));
+      }
+    }
+  }
+
+  private void step(String what, int round, String target) {
+    progress.step(
+        "catalogue: %s %d of %d, %s".formatted(what, round + 1, options.rounds(), target));
+  }
+
+  private double perSecond(Subject subject, String operation) throws IOException {
+    Mix mix = Mix.parse(operation, subject.space);
+    Recorder phase = subject.load().run(mix, 0, options.seconds(), Load.Progress.NONE);
+    warnings.addAll(subject.failures(phase));
+    return (double) phase.succeededCalls() / options.seconds();
+  }
+
+  private double perSecond(String target, DnsLoad dns, DnsLoad.Type type) throws IOException {
+    DnsLoad.Outcome outcome = dns.run(type, options.seconds());
+    if (outcome.failed() > 0) {
+      warnings.add("%s: %,d DNS queries got no whole answer.".formatted(target, outcome.failed()));
+    }
+    return outcome.perSecond();
+  }
+}

@@ -1,0 +1,129 @@
+package io.mooring.bench.load;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import io.netty.util.NetUtil;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Moves one instance after another to a new address, and measures the time from sending the put
+ * until DNS answers with that address, and until the catalogue's stream of changes has it.
+ */
+public final class ChangeProbe implements AutoCloseable {
+
+  /** The rate of changes, unless one takes longer to arrive. */
+  public static final int PER_SECOND = 100;
+
+  private static final long POLL_NS = 100_000;
+  private static final int PATIENCE_SECONDS = 30;
+
+  /** Times in microseconds. */
+  public record Latencies(Histogram dns, Histogram stream) {}
+
+  private record Line(String text, long arrivalNs) {}
+
+  private final Instances instances;
+  private final DnsLoad dns;
+  private final EventLoop loop;
+  private final Link link;
+  private final Socket stream = new Socket(Proxy.NO_PROXY);
+  private final BlockingQueue<Line> lines = new LinkedBlockingQueue<>();
+  private final SplittableRandom random = new SplittableRandom(1);
+  private int changes;
+
+  /** Connects, and waits until the stream has begun. */
+  public ChangeProbe(Connector connector, Endpoint server, Instances instances, DnsLoad dns)
+      throws IOException {
+    this.instances = instances;
+    this.dns = dns;
+    this.loop = connector.nextLoop();
+    this.link = new Link(connector, loop, List.of(server), 0);
+    stream.connect(new InetSocketAddress(server.host(), server.port()));
+    // With HTTP/1.0 the body is not cut into chunks.
+    String request = "GET /catalogue/v1/watch HTTP/1.0\r\nHost: " + server.host() + "\r\n\r\n";
+    stream.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    Thread reader = new Thread(this::readLines, "catalogue-watch");
+    reader.setDaemon(true);
+    reader.start();
+    awaitLine("\"progress\"");
+  }
+
+  private void readLines() {
+    try (BufferedReader in =
+        new BufferedReader(
+            new InputStreamReader(stream.getInputStream(), StandardCharsets.UTF_8))) {
+      for (String text = in.readLine(); text != null; text = in.readLine()) {
+        lines.add(new Line(text, System.nanoTime()));
+      }
+    } catch (IOException closed) {
+      // Whoever waits for a line reports that it does not come.
+    }
+  }
+
+  /** Makes the changes of some seconds. */
+  public Latencies run(int seconds) throws IOException {
+    Latencies latencies = new Latencies(new Histogram(3), new Histogram(3));
+    for (int i = 0; i < seconds * PER_SECOND; i++) {
+      int instance = random.nextInt(instances.count());
+      int address = Instances.address(instances.count() + changes++);
+      byte[] put = instances.put(instance, address).toByteArray();
+      long sentNs = System.nanoTime();
+      loop.execute(
+          () -> {
+            link.callUntilDone("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
+            link.flush();
+          });
+      while (!dns.has(instance % instances.services(), address)) {
+        if (System.nanoTime() - sentNs > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
+          throw new IOException("a change is not in DNS after " + PATIENCE_SECONDS + " s");
+        }
+        LockSupport.parkNanos(POLL_NS);
+      }
+      latencies.dns().recordValue((System.nanoTime() - sentNs) / 1_000);
+      long arrivalNs = awaitLine('"' + NetUtil.intToIpAddress(address) + '"');
+      latencies.stream().recordValue((arrivalNs - sentNs) / 1_000);
+      LockSupport.parkNanos(sentNs + 1_000_000_000 / PER_SECOND - System.nanoTime());
+    }
+    return latencies;
+  }
+
+  /** Returns when the next line with a text has arrived. */
+  private long awaitLine(String text) throws IOException {
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    try {
+      while (true) {
+        Line line = lines.poll(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (line == null) {
+          throw new IOException(
+              "the stream of changes lacks %s after %d s".formatted(text, PATIENCE_SECONDS));
+        }
+        if (line.text().contains(text)) {
+          return line.arrivalNs();
+        }
+      }
+    } catch (InterruptedException e) {
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    loop.execute(link::close);
+    stream.close();
+  }
+}

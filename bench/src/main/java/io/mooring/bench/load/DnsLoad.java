@@ -1,0 +1,159 @@
+package io.mooring.bench.load;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/** Asks one member's DNS server for the services of some {@link Instances}, over UDP. */
+public final class DnsLoad implements AutoCloseable {
+
+  /** The size of a datagram that holds all SRV records of a service, and their addresses. */
+  public static final int UDP_BYTES = 8_192;
+
+  /** Queries that wait for their answers at once. */
+  public static final int WINDOW = 32;
+
+  private static final int TIMEOUT_MS = 1_000;
+  private static final int HEADER_BYTES = 12;
+  private static final int ADDRESS_RECORD_BYTES = 16;
+
+  /** A response that is authoritative, not truncated and without an error. */
+  private static final short GOOD_FLAGS = (short) 0x8400;
+
+  /** The records that a query asks for. */
+  public enum Type {
+    A(1),
+    SRV(33);
+
+    private final int number;
+
+    Type(int number) {
+      this.number = number;
+    }
+  }
+
+  /**
+   * The result of a phase.
+   *
+   * @param perSecond answers with all instances of their service
+   * @param failed queries with another answer, or none
+   */
+  public record Outcome(double perSecond, long failed) {}
+
+  private final Instances instances;
+  private final DatagramChannel channel = DatagramChannel.open();
+  private final Selector selector = Selector.open();
+  private final ByteBuffer query = ByteBuffer.allocateDirect(512);
+  private final ByteBuffer response = ByteBuffer.allocateDirect(UDP_BYTES);
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  /** The service that each id of a query has last asked for. */
+  private final int[] asked = new int[1 << 16];
+
+  private char nextId;
+
+  /** Opens a socket that sends only to this server. */
+  public DnsLoad(InetSocketAddress server, Instances instances) throws IOException {
+    this.instances = instances;
+    channel.setOption(StandardSocketOptions.SO_RCVBUF, 1 << 20).connect(server);
+    channel.configureBlocking(false).register(selector, SelectionKey.OP_READ);
+  }
+
+  /** Waits until each service is answered whole, with records of both types. */
+  public void awaitAll(int seconds) throws IOException {
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    for (int service = 0; service < instances.services(); service++) {
+      for (Type type : Type.values()) {
+        do {
+          if (System.nanoTime() - deadlineNs > 0) {
+            throw new IOException(
+                "DNS lacks instances of %s after %d s"
+                    .formatted(instances.nameOf(service), seconds));
+          }
+          send(service, type);
+        } while (!receive() || !isWhole());
+      }
+    }
+  }
+
+  /** Asks for random services as fast as the server answers. */
+  public Outcome run(Type type, double seconds) throws IOException {
+    long startNs = System.nanoTime();
+    long endNs = startNs + (long) (seconds * 1e9);
+    long whole = 0;
+    long sent = 0;
+    int waiting = 0;
+    do {
+      for (; waiting < WINDOW && System.nanoTime() - endNs < 0; waiting++, sent++) {
+        send(random.nextInt(instances.services()), type);
+      }
+      if (receive()) {
+        waiting--;
+        whole += isWhole() ? 1 : 0;
+      } else {
+        waiting = 0;
+      }
+    } while (waiting > 0 || System.nanoTime() - endNs < 0);
+    return new Outcome(whole * 1e9 / (System.nanoTime() - startNs), sent - whole);
+  }
+
+  /** Asks once, and returns whether the answer has an address. */
+  boolean has(int service, int address) throws IOException {
+    send(service, Type.A);
+    if (!receive() || !isWhole()) {
+      return false;
+    }
+    int end = HEADER_BYTES;
+    while (response.get(end) != 0) {
+      end += 1 + response.get(end);
+    }
+    end += 5; // the end of the name, the type and the class
+    for (int i = 0; i < response.getShort(6); i++) {
+      end += ADDRESS_RECORD_BYTES;
+      if (response.getInt(end - Integer.BYTES) == address) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void send(int service, Type type) throws IOException {
+    asked[nextId] = service;
+    query.clear().putChar(nextId++).putShort((short) 0).putInt(1 << 16).putInt(1);
+    for (String label : List.of(instances.nameOf(service), "service", "mooring", "")) {
+      query.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
+    }
+    query.putShort((short) type.number).putShort((short) 1);
+    query.put((byte) 0).putShort((short) 41).putShort((short) UDP_BYTES); // EDNS
+    channel.write(query.putInt(0).putShort((short) 0).flip());
+  }
+
+  /** Returns false if nothing arrives in time. */
+  private boolean receive() throws IOException {
+    while (channel.read(response.clear()) == 0) {
+      if (selector.select(key -> {}, TIMEOUT_MS) == 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isWhole() {
+    return response.getShort(2) == GOOD_FLAGS
+        && response.getShort(6) == instances.sizeOf(asked[response.getChar(0)]);
+  }
+
+  @Override
+  public void close() throws IOException {
+    selector.close();
+    channel.close();
+  }
+}

@@ -1,0 +1,69 @@
+package io.mooring.bench.load;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+
+/**
+ * Instances as the Java client registers them, in services of the same size. Instance i belongs to
+ * the service {@code i % services()}.
+ *
+ * @param count of all services together
+ */
+public record Instances(int count) {
+
+  private static final int PER_SERVICE = 100;
+  private static final int PER_TXN = 100;
+  private static final int FIRST_ADDRESS = 10 << 24;
+
+  /** Returns the number of services. */
+  public int services() {
+    return (count - 1) / PER_SERVICE + 1;
+  }
+
+  String nameOf(int service) {
+    return "service-" + service;
+  }
+
+  int sizeOf(int service) {
+    return (count - 1 - service) / services() + 1;
+  }
+
+  /** Returns an IPv4 address that differs for each number. */
+  static int address(int number) {
+    return FIRST_ADDRESS + number;
+  }
+
+  /** Returns the put that registers an instance at an address. */
+  PutRequest put(int instance, int address) {
+    String name = nameOf(instance % services());
+    String id = NetUtil.intToIpAddress(address(instance)) + ":9000";
+    String at = NetUtil.intToIpAddress(address) + ":9000";
+    String value =
+        """
+        {"id":"%s","name":"%s","version":"1.4.2","endpoints":["grpc://%s"],\
+        "metadata":{"weight":"100","zone":"eu-west-1a"},"Addr":"%s"}"""
+            .formatted(id, name, at, at);
+    return PutRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8("/services/" + name + "/" + id))
+        .setValue(ByteString.copyFromUtf8(value))
+        .build();
+  }
+
+  /** Registers all instances. */
+  public void register(Connector connector, Endpoint server) throws IOException {
+    for (int first = 0; first < count; first += PER_TXN) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (int i = first; i < Math.min(count, first + PER_TXN); i++) {
+        txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i, address(i))));
+      }
+      connector.call(server, "/etcdserverpb.KV/Txn", txn.build(), TxnResponse.parser());
+    }
+  }
+}
