@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
@@ -38,6 +39,9 @@ final class ApiRoutes {
   /** Enough for two keys of the largest default size, in base64. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
+  /** For all bodies together that have not ended yet. */
+  private static final int MAX_ARRIVING_BYTES = 2 * MAX_BODY_BYTES;
+
   private static final WireError OTHER_SITE =
       new TransportError(Code.PERMISSION_DENIED, "mooring: other sites may not call the console");
 
@@ -45,6 +49,7 @@ final class ApiRoutes {
 
   private final Console.Parts parts;
   private final Map<String, Route> routes = new TreeMap<>();
+  private int arrivingBytes;
 
   ApiRoutes(Console.Parts parts) {
     this.parts = parts;
@@ -134,28 +139,42 @@ final class ApiRoutes {
         .access()
         .local(context, route.need()::access)
         .compose(view -> body(request))
-        .onComplete(readOrRefused -> request.handler(null).resume())
+        .onComplete(readOrRefused -> request.resume())
         .compose(body -> route.handler().apply(new ApiCall(request, body, context), response))
         .onComplete(done -> deadline.cancel())
         .onFailure(cause -> refuse(response, StatusMapper.errorOf(cause, request.path())));
   }
 
-  private static Future<Buffer> body(HttpServerRequest request) {
+  private Future<Buffer> body(HttpServerRequest request) {
     Buffer body = Buffer.buffer();
+    if (!request.method().equals(HttpMethod.POST)) {
+      return Future.succeededFuture(body);
+    }
     Promise<Buffer> read = Promise.promise();
+    Runnable incomplete = () -> read.tryFail(ApiCall.invalid("the request is incomplete"));
+    Loop.Timer stalled = parts.loop().timer(TIMEOUT_NS, incomplete);
     request
         .handler(
             part -> {
               if (body.length() + part.length() > MAX_BODY_BYTES) {
                 read.tryFail(ApiCall.invalid("the request is too large"));
+              } else if (arrivingBytes + part.length() > MAX_ARRIVING_BYTES) {
+                read.tryFail(EtcdError.TOO_MANY_REQUESTS.exception());
               } else {
+                arrivingBytes += part.length();
                 body.appendBuffer(part);
               }
             })
         .endHandler(end -> read.tryComplete(body))
-        .exceptionHandler(lost -> read.tryFail(ApiCall.invalid("the request is incomplete")))
+        .exceptionHandler(lost -> incomplete.run())
         .resume();
-    return read.future();
+    return read.future()
+        .andThen(
+            ended -> {
+              request.handler(null);
+              stalled.cancel();
+              arrivingBytes -= body.length();
+            });
   }
 
   static void refuse(HttpServerResponse response, WireError error) {

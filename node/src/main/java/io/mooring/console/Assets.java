@@ -119,7 +119,11 @@ public final class Assets {
     if (asset.tag().equals(context.request().getHeader(HttpHeaders.IF_NONE_MATCH))) {
       response.setStatusCode(304).end();
     } else {
-      response.putHeader(HttpHeaders.CONTENT_TYPE, asset.type()).end(asset.content());
+      // Over HTTP/2, Vert.x would send a body for HEAD, too.
+      boolean head = context.request().method().equals(HttpMethod.HEAD);
+      response
+          .putHeader(HttpHeaders.CONTENT_TYPE, asset.type())
+          .end(head ? Buffer.buffer() : asset.content());
     }
   }
 

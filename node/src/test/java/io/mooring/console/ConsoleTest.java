@@ -85,10 +85,13 @@ class ConsoleTest {
 
   @Test
   void aBadBodyIsRefusedWithItsCause() {
-    assertThat(http.send("GET /console/api/session", "[").body()).contains("must be a JSON object");
-    assertThat(http.send("GET /console/api/session", " ".repeat(5 << 20)).body())
-        .contains("too large");
-    assertThat(http.send("GET /console/api/session", "").statusCode()).isEqualTo(200);
+    String route = "POST /console/api/keys/tree";
+    assertThat(http.send(route, "[").body()).contains("must be a JSON object");
+    // Together more than a loop takes at a time, so each must have given its memory back.
+    for (int i = 0; i < 3; i++) {
+      assertThat(http.send(route, " ".repeat((4 << 20) + 1)).body()).contains("too large");
+    }
+    assertThat(http.send(route, "{}").statusCode()).isEqualTo(200);
   }
 
   @Test

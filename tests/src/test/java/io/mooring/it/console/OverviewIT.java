@@ -24,7 +24,7 @@ class OverviewIT {
         instance.put("endpoints", List.of("http://10.0.0.1:80")).encode());
 
     browser.visit(cluster.url((cluster.leader() + 1) % 3) + "/");
-    browser.awaitText(".verdict", "Healthy", "3 of 3 voting members up; 1 may fail");
+    browser.awaitText(".verdict", "Healthy", "3 of 3 voting members up, 1 to spare");
     browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");
     browser.awaitText(".tiles", markup, "1 up");
     browser.find("mc-chart canvas");
@@ -44,17 +44,19 @@ class OverviewIT {
         browser.script(
             """
             const {History} = await import('./pages/overview/traffic.js');
-            const took = (fast, slow) => ({bounds: [1, 3], counts: [fast, slow, 0], seconds: fast + 3 * slow});
-            const member = (id, uptimeSeconds, fast, slow) =>
-                ({id, uptimeSeconds, traffic: {reads: took(0, 0), writes: took(fast, slow), renewals: 0, failed: 0}});
+            const took = (fast, slow) =>
+                ({bounds: [1, 3], counts: [fast, slow, 0], seconds: fast + 3 * slow});
+            const member = (id, uptimeSeconds, fast, slow) => ({id, uptimeSeconds,
+                traffic: {reads: took(0, 0), writes: took(fast, slow), renewals: 0, failed: 0}});
             const history = new History();
             history.add([member('a', 10, 500, 0), member('b', 50, 0, 7)], 100);
             history.add([member('a', 12, 598, 0), member('b', 52, 0, 9)], 102);
-            history.add([member('a', 14, 608, 0), member('b', 1, 0, 0)], 104); // b has restarted
+            history.add([member('a', 14, 600, 0), member('b', 1, 0, 0)], 104); // b has restarted
             history.add([member('a', 74, 999, 0)], 164); // the tab was hidden
-            return history.points.map(p => [p.time, p.writes, p.writeMean, p.writeP99, p.readMean].join());
+            return history.points.map(p =>
+                [p.time, p.writes, p.writeMean, p.writeP99, p.readMean].join());
             """);
-    assertThat(points).isEqualTo(List.of("102,50,1.04,2,", "104,5,1,0.99,", "164,,,,"));
+    assertThat(points).isEqualTo(List.of("102,50,1.04,2,", "104,25,1,0.99,", "164,,,,"));
   }
 
   @Test

@@ -102,10 +102,10 @@ class OverviewPage extends Page {
     const rate = typeof last?.reads === 'number' ? last.reads + (last.writes ?? 0) + (last.renewals ?? 0) : undefined;
     const watchers = members.reduce((all, member) => all + (member.watchers ?? 0), 0);
     return html`<div class="stats">
-      ${stat('Requests', known(rate, count), 'a second')}
-      ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => `at revision ${count(n)}`))}
+      ${stat('Requests', known(rate, (n) => (n < 10 ? compact(n) : count(n))), 'Per second')}
+      ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => `At revision ${count(n)}`))}
       ${stat('Services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
-      ${stat('Watchers', count(watchers), 'on all members')}
+      ${stat('Watchers', count(watchers), 'On all members')}
     </div>`;
   }
 
@@ -162,7 +162,7 @@ function verdict({ members, term }, found, stale) {
   const leader = members.find((member) => member.leader);
   const tone = stale ? 'plain' : (found.at(0)?.tone ?? 'ok');
   const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Refusing writes' : 'Unavailable' };
-  const reserve = spare > 0 ? `; ${spare} may fail` : spare === 0 && voters > 1 ? '; no other may fail' : '';
+  const reserve = spare > 0 ? `, ${spare} to spare` : spare === 0 && voters > 1 ? ', none to spare' : '';
   return html`<div class="verdict tone-${tone}">
     <span class="light">${icon(tone === 'ok' ? 'check' : tone === 'plain' ? 'clock' : 'warning')}</span>
     <div>
@@ -184,11 +184,11 @@ function charts() {
   const latencies = [curve('Reads, mean', 'readMean'), curve('Writes, mean', 'writeMean'), curve('Writes, p99', 'writeP99')];
   return [
     card(
-      { title: 'Requests', hint: 'a second, on all members' },
+      { title: 'Requests', hint: 'Per second, on all members' },
       html`<mc-chart label="Requests a second over time" .times=${times} .series=${requests} .format=${compact}></mc-chart>`,
     ),
     card(
-      { title: 'Latency', hint: 'inside the members' },
+      { title: 'Latency', hint: 'Inside the members' },
       html`<mc-chart label="Latency over time" .times=${times} .series=${latencies} .format=${latency}></mc-chart>`,
     ),
   ];
@@ -238,7 +238,7 @@ function role(member) {
 function tile({ name, instances, up }) {
   return html`<li>
     <a href=${href('services', { service: name })}>
-      <span class="truncate">${name}</span>
+      <span class="truncate" title=${name}>${name}</span>
       <span class="num muted">${up === instances ? count(up) : `${count(up)} of ${count(instances)}`} up</span>
       ${meter(up / instances, 'Instances that are up', up === instances ? 'ok' : 'warn')}
     </a>

@@ -4,7 +4,7 @@ import { clock, compact } from '../lib/format.js';
 
 /** @typedef {{label: string, values: (number | null)[]}} Series null is a gap */
 
-const HEIGHT = 176;
+const HEIGHT = 196;
 const MIN_SECONDS = 30;
 
 /** Up to four curves over time. The legend has their newest values, or those under the pointer. */
@@ -70,7 +70,11 @@ class Chart extends Element {
     }
     if (this.times.length >= 2 && this.isConnected && (changed.has('times') || changed.has('series'))) {
       /** @type {import('uplot').AlignedData} */
-      const data = [this.times, ...this.series.map((series) => series.values)];
+      const data = [
+        this.times,
+        // A curve that never leaves zero would only hide the axis, and the others where they touch it.
+        ...this.series.map(({ values }) => (values.some(Boolean) ? values : values.map(() => null))),
+      ];
       if (this.#plot) {
         this.#plot.setData(data);
       } else {

@@ -17,6 +17,8 @@
  */
 
 const KEPT_SECONDS = 300;
+/** Each point is an average over this time, so that a few requests make a curve and not spikes. */
+const WINDOW_SECONDS = 5;
 /** A longer time without a reading, as in a hidden tab, is a gap in the curves. */
 const GAP_SECONDS = 10;
 
@@ -45,7 +47,7 @@ function mean(all) {
  * @param {Durations[]} all
  * @param {number} share
  */
-export function quantile(all, share) {
+function quantile(all, share) {
   const { bounds } = all[0];
   const counts = all[0].counts.map((_, i) => sum(all.map((durations) => durations.counts[i])));
   let rank = share * sum(counts);
@@ -63,18 +65,20 @@ export function quantile(all, share) {
 export class History {
   /** @type {Point[]} */
   points = [];
-  /** @type {Map<string, Reading>} */
-  #before = new Map();
-  #beforeTime = 0;
+  /** @type {{time: number, members: Reading[]}[]} those of the window, and at least the last one */
+  #readings = [];
 
   /**
    * @param {Reading[]} members
    * @param {number} time seconds since 1970
    */
   add(members, time) {
-    const steps = time - this.#beforeTime > GAP_SECONDS ? [] : members.flatMap((member) => this.#step(member));
-    this.#before = new Map(members.map((member) => [member.id, member]));
-    this.#beforeTime = time;
+    const last = this.#readings.at(-1);
+    this.#readings = this.#readings.filter(
+      (reading) => time - reading.time <= (reading === last ? GAP_SECONDS : WINDOW_SECONDS),
+    );
+    const steps = members.flatMap((member) => this.#step(member));
+    this.#readings.push({ time, members });
     // A clock that was set back would leave points in the future.
     const kept = this.points.filter((point) => point.time > time - KEPT_SECONDS && point.time < time);
     if (steps.length === 0) {
@@ -96,12 +100,12 @@ export class History {
   }
 
   /**
-   * What a member has served since its last reading; nothing if it has restarted or not answered.
+   * What a member has served within the window; nothing if it has restarted or not answered.
    *
    * @param {Reading} member
    */
   #step({ id, uptimeSeconds = 0, traffic }) {
-    const before = this.#before.get(id);
+    const before = this.#readings.flatMap(({ members }) => members).find((old) => old.id === id && old.traffic);
     const seconds = uptimeSeconds - (before?.uptimeSeconds ?? 0);
     if (!traffic || !before?.traffic || seconds <= 0) {
       return [];
