@@ -220,7 +220,11 @@ final class Registrar {
     }
     closed |= state == Session.State.CLOSED;
     session = null;
-    all().forEach(Publication::rewrite);
+    if (closed) {
+      all().forEach(Publication::rewrite); // tells those who wait
+    } else if (!services.isEmpty()) {
+      open(); // the new lease rewrites every instance
+    }
   }
 
   /** A put has found that the lease is gone, before the next renewal would. */
