@@ -189,8 +189,8 @@ final class CatalogueBench implements Workload {
       for (int round = 0; round < options.rounds(); round++) {
         step("changes", round, target);
         ChangeProbe.Latencies latencies = probe.run(options.seconds());
-        toDns.add(target, latencies.dns().getValueAtPercentile(99));
-        toStream.add(target, latencies.stream().getValueAtPercentile(99));
+        toDns.add(target, (double) latencies.dns().getValueAtPercentile(99));
+        toStream.add(target, (double) latencies.stream().getValueAtPercentile(99));
       }
     }
   }

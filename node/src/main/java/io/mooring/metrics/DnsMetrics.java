@@ -13,12 +13,12 @@ public final class DnsMetrics {
         "mooring_dns_responses_total",
         "DNS queries that were answered, by response code.",
         new String[] {"rcode"},
-        series -> meter.forEachRcode((rcode, count) -> series.show(count, rcode)));
+        series -> meter.forEachRcode((rcode, count) -> series.show((double) count, rcode)));
     metrics.counters(
         "mooring_dns_dropped_total",
         "DNS messages that were not answered, by reason.",
         new String[] {"reason"},
-        series -> meter.forEachDropped((reason, count) -> series.show(count, reason)));
+        series -> meter.forEachDropped((reason, count) -> series.show((double) count, reason)));
     metrics.counter(
         "mooring_dns_truncated_total",
         "DNS responses that lack records because of their size.",

@@ -105,7 +105,8 @@ public final class LocalServers implements Target {
   /** Returns an address on the loopback whose port is free for both TCP and UDP. */
   public static InetSocketAddress freeDnsAddress() throws IOException {
     for (int attempt = 1; ; attempt++) {
-      InetSocketAddress address = new InetSocketAddress("127.0.0.1", freePorts(1)[0]);
+      InetSocketAddress address =
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), freePorts(1)[0]);
       try {
         new DatagramSocket(address).close();
         return address;

@@ -10,6 +10,7 @@ import io.mooring.registry.Source;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -57,7 +58,7 @@ final class DnsFixture implements CatalogueReader {
 
   static DnsSettings settings(int port, int rateLimit, String domain, String... prefixes) {
     return new DnsSettings(
-        new InetSocketAddress("127.0.0.1", port),
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
         List.of(domain.split("\\.")),
         7,
         List.of(prefixes),

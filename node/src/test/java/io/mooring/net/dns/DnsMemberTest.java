@@ -45,7 +45,7 @@ class DnsMemberTest {
                 .start();
         RawClient client = new RawClient(member.clientUrls().get(0).getPort())) {
       int port = URI.create("dns://" + member.setting("listen-dns")).getPort();
-      InetSocketAddress address = new InetSocketAddress("127.0.0.1", port);
+      InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
       dns = address;
       PutRequest put =
           PutRequest.newBuilder()
@@ -71,7 +71,7 @@ class DnsMemberTest {
 
   @Test
   void aPortThatIsTakenEndsTheStartBeforeAnyFileIsWritten(@TempDir Path data) throws IOException {
-    try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
+    try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();
       assertThatThrownBy(
               () -> MooringMember.builder().dataDir(data).set("listen-dns", address).start())

@@ -169,7 +169,7 @@ class DnsServerTest {
 
   @Test
   void aPortThatIsTakenLeavesNothingOpen() throws IOException {
-    try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
+    try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       assertThatThrownBy(() -> start(taken.getLocalPort(), 0))
           .isInstanceOf(StartException.class)
           .hasMessageStartingWith("listen-dns: 127.0.0.1:" + taken.getLocalPort() + ": cannot");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.xbill.DNS.Type.A;
 import static org.xbill.DNS.Type.SRV;
 
+import io.mooring.api.testing.Covers;
 import io.mooring.fuzz.Fuzzer;
 import io.netty.buffer.Unpooled;
 import java.util.Arrays;
@@ -176,6 +177,7 @@ class ResponderTest {
   }
 
   @Test
+  @Covers("X22")
   void aDamagedQueryGetsAValidResponseOrNone(TestReporter reporter) {
     List<byte[]> seeds =
         Stream.of(PAY, MANY, "_grpc._tcp." + PAY, "0a000001.addr.mooring.", "mooring.")

@@ -14,6 +14,7 @@ import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import java.io.IOException;
 import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ServerSocket;
@@ -174,7 +175,8 @@ class DnsIT {
   }
 
   private static HttpServer backend(String name) throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(HOST, 0), 0);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         exchange -> {
@@ -195,7 +197,7 @@ class DnsIT {
     List<String> bodies = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-        socket.connect(new InetSocketAddress(HOST, port));
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(UTF_8));
         String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
         bodies.add(response.substring(response.lastIndexOf('\n') + 1));
