@@ -8,8 +8,9 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 
 /** What has happened to one key, and what has happened lately below a prefix. Newest first. */
 final class KeyHistory {
@@ -19,6 +20,9 @@ final class KeyHistory {
 
   /** How far {@link #changes} looks back. */
   private static final int MAX_REVISIONS = 5_000;
+
+  /** Changes between two looks at the clock. A short list is whole on a busy machine, too. */
+  private static final int CHANGES_PER_CHECK = 512;
 
   private KeyHistory() {}
 
@@ -73,30 +77,14 @@ final class KeyHistory {
     long newest = keys.newest();
     long first = Math.max(keys.oldest(), newest - MAX_REVISIONS + 1);
     long from = Math.max(first, Math.min(after, newest) + 1);
-    boolean gap = after > 0 && from > after + 1;
     KeyRange range = KeyRange.ofPrefix(prefix);
-    ArrayDeque<Change> last = new ArrayDeque<>();
-    if (from <= newest) {
-      try (ChangeCursor cursor = keys.snapshot().changes(from, newest)) {
-        while (cursor.next()) {
-          ByteBuffer name = cursor.key();
-          if (keys.contains(name)) {
-            ByteString key = ByteString.copyFrom(name);
-            if (range.contains(key.toByteArray())) {
-              last.addFirst(new Change(key, cursor.modRevision(), cursor.tombstone()));
-            }
-          }
-          if (last.size() > MAX_CHANGES) {
-            last.removeLast();
-            gap = true;
-          }
-          if (keys.outOfTime()) {
-            gap = true;
-            break;
-          }
-        }
-      }
+    List<Change> last = new ArrayList<>();
+    boolean whole = true;
+    // Cursors only move forward, so the newest changes are found in growing steps backward.
+    for (long to = newest, step = 16; to >= from && whole; to -= step, step *= 2) {
+      whole = collect(keys, range, Math.max(from, to - step + 1), to, last);
     }
+    boolean gap = !whole || (after > 0 && from > after + 1);
     Rows rows = new Rows(MAX_CHANGES);
     for (Change change : last) {
       if (rows.isFull()) {
@@ -106,6 +94,31 @@ final class KeyHistory {
       change.addTo(rows, keys);
     }
     return new JsonObject().put("rows", rows.json()).put("gap", gap);
+  }
+
+  /** Appends the last changes of some revisions, newest first. Returns whether those were all. */
+  private static boolean collect(
+      ReadableKeys keys, KeyRange range, long from, long to, List<Change> last) {
+    ArrayDeque<Change> found = new ArrayDeque<>();
+    boolean whole = true;
+    try (ChangeCursor cursor = keys.snapshot().changes(from, to)) {
+      for (int seen = 1; cursor.next(); seen++) {
+        if (seen % CHANGES_PER_CHECK == 0 && keys.outOfTime()) {
+          whole = false;
+          break;
+        }
+        ByteString key = ByteString.copyFrom(cursor.key());
+        if (range.contains(key.toByteArray()) && keys.contains(key.asReadOnlyByteBuffer())) {
+          found.addFirst(new Change(key, cursor.modRevision(), cursor.tombstone()));
+        }
+        if (last.size() + found.size() > MAX_CHANGES) {
+          found.removeLast();
+          whole = false;
+        }
+      }
+    }
+    last.addAll(found);
+    return whole;
   }
 
   private record Change(ByteString key, long revision, boolean deleted) {

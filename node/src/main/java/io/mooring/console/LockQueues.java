@@ -95,7 +95,7 @@ final class LockQueues {
   static @Nullable ByteString nameOf(byte[] key, long leaseId, boolean numbered) {
     int end = key.length > MAX_KEY_BYTES ? -1 : lastSlash(key, key.length);
     // The Java client writes the id without a sign, Go and the Lock service with one.
-    if (end < 0
+    if (end <= 0
         || !(endsWith(key, end, Long.toString(leaseId, 16))
             || (leaseId < 0 && endsWith(key, end, Long.toHexString(leaseId))))) {
       return null;

@@ -21,6 +21,7 @@ class KeysPage extends Page {
   static properties = { span: { state: true }, changed: { state: true } };
 
   #settling = 0;
+  #after = '0';
 
   constructor() {
     super();
@@ -58,6 +59,15 @@ class KeysPage extends Page {
     });
   }
 
+  /** @param {import('lit').PropertyValues} changed */
+  updated(changed) {
+    const main = /** @type {HTMLElement} */ (this.querySelector('.keys-main'));
+    if (!changed.get('params')) return;
+    // The link that was followed has gone with its view.
+    if (document.activeElement === document.body) main.focus({ preventScroll: true });
+    if (this.#param('key') && main.getBoundingClientRect().top < 0) scrollTo(0, 0);
+  }
+
   disconnectedCallback() {
     super.disconnectedCallback();
     clearTimeout(this.#settling);
@@ -65,9 +75,14 @@ class KeysPage extends Page {
 
   /** Reads again what has changed. @param {boolean} recovering whether anything may have */
   async #follow(recovering) {
-    const after = this.span?.newest ?? '0';
-    const page = await post('keys/changes', { after }, { signal: this.signal });
-    if (page.revision !== after || page.oldest !== this.span?.oldest) this.span = { oldest: page.oldest, newest: page.revision };
+    const page = await post('keys/changes', { after: this.#after }, { signal: this.signal });
+    const opening = this.span === null;
+    if (page.revision !== this.span?.newest || page.oldest !== this.span?.oldest) {
+      this.span = { oldest: page.oldest, newest: page.revision };
+    }
+    // The parts are still loading. The next round finds what they have missed.
+    if (opening) return;
+    this.#after = page.revision;
     if (this.#revision && !recovering) return;
     /** @type {(import('./keys/history.js').Change & {key: string})[]} */
     const rows = page.rows;
@@ -115,7 +130,7 @@ class KeysPage extends Page {
           </a>
           <mc-key-tree .revision=${revision} .kind=${kind} .selected=${name}></mc-key-tree>
         </section>
-        <div class="keys-main">${keyed(`${kind} ${name}`, this.#detail())}</div>
+        <div class="keys-main" tabindex="-1">${keyed(`${kind} ${name}`, this.#detail())}</div>
       </div>`;
   }
 

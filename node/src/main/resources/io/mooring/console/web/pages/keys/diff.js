@@ -70,11 +70,11 @@ function pair(lines) {
 /** The lines of two values, in the most readable form that shows their difference. @param {Uint8Array[]} values */
 function linesOf(values) {
   const formats = values.filter((value) => value.length > 0).map(formatOf);
-  if (formats.includes('hex')) return values.map(hexLines);
+  if (formats.includes('hex')) return values.map((value) => hexLines(value));
   const texts = values.map((value) => decode(value) ?? '');
   const pretty = formats.includes('text') ? texts : texts.map(indent);
   return (pretty[0] === pretty[1] ? texts : pretty).map((text) =>
-    text === '' ? [] : text.replaceAll('\r', '␍').split('\n'),
+    text === '' ? [] : text.replaceAll('\r', '\\r').split('\n'),
   );
 }
 

@@ -97,7 +97,7 @@ class Editor extends Element {
         </div>
       </div>
       <textarea class="mono" aria-label="Value" autocapitalize="off" spellcheck="false" .value=${live(text)} @input=${this.#type}></textarea>
-      <div class="stack editor-notes" aria-live="polite">
+      <div class="stack editor-notes" aria-live="polite" tabindex="-1">
         ${this.problem ? notice('bad', this.problem) : nothing}
         ${this.conflict
           ? this.#conflict(this.conflict)
@@ -165,7 +165,8 @@ class Editor extends Element {
 
   /** @param {KeyboardEvent} event */
   #shortcut(event) {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) this.querySelector('form')?.requestSubmit();
+    // Saving over another's change takes the button, which says so.
+    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !this.conflict) this.querySelector('form')?.requestSubmit();
   }
 
   /** @param {Event} event */
@@ -183,11 +184,14 @@ class Editor extends Element {
     } finally {
       this.busy = false;
     }
+    await this.updateComplete;
+    if (this.problem || this.conflict) /** @type {HTMLElement | null} */ (this.querySelector('.editor-notes'))?.focus();
   }
 
   /** @param {string} key @param {Uint8Array} value */
   async #save(key, value) {
-    if (!this.key && !(await post('keys/summary', { key: btoa(key) }).then((may) => may.readable || !may.writable))) {
+    const may = this.key ? null : await post('keys/summary', { key: btoa(key) });
+    if (may?.writable && !may.readable) {
       const body = html`You may write ${keyView(key, 200)} but not read it, so a value that it has is replaced unseen.`;
       if (!(await confirm({ title: 'Write this key?', body, action: 'Write', danger: true }))) return;
       await rpc('kv/put', { key: btoa(key), value: toBase64(value) });

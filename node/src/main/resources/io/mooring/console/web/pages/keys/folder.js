@@ -34,13 +34,17 @@ class Folder extends Element {
 
   /** @param {import('lit').PropertyValues} changed */
   willUpdate(changed) {
-    if (changed.has('revision') || changed.has('changed')) {
-      this.#counting.run(
-        this.signal,
-        async (signal) => void (this.summary = await this.#summarize(signal)),
-        () => (this.summary = null), // the list says what is wrong
-      );
-    }
+    if (changed.has('revision') || (changed.has('changed') && !this.#counting.busy)) this.#count();
+  }
+
+  async #count() {
+    const { changed } = this;
+    await this.#counting.run(
+      this.signal,
+      async (signal) => void (this.summary = await this.#summarize(signal)),
+      () => (this.summary = null), // the list says what is wrong
+    );
+    if (changed !== this.changed && !this.#counting.busy) this.#count();
   }
 
   /** @param {AbortSignal} signal @returns {Promise<Summary>} */

@@ -17,6 +17,9 @@ const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(
 /** Deeper JSON is indented no further: its text would grow with the square of its depth. */
 const MAX_INDENT = 24;
 
+/** A text area takes seconds to lay out a million words. */
+const MAX_SPACED_BYTES = 65_536;
+
 /** Returns why a text is not JSON, or the empty string. @param {string} text */
 export function jsonProblem(text) {
   try {
@@ -81,11 +84,12 @@ function split(json) {
   return tokens;
 }
 
-/** Lines of 16 bytes in hex. @param {Uint8Array} bytes */
-export function hexLines(bytes) {
+/** @param {Uint8Array} bytes @param {boolean} [dense] 40 bytes to a line without spaces, not 16 with */
+export function hexLines(bytes, dense = false) {
+  const width = dense ? 40 : 16;
   const lines = [];
-  for (let at = 0; at < bytes.length; at += 16) {
-    lines.push(Array.from(bytes.subarray(at, at + 16), (byte) => HEX[byte]).join(' '));
+  for (let at = 0; at < bytes.length; at += width) {
+    lines.push(Array.from(bytes.subarray(at, at + width), (byte) => HEX[byte]).join(dense ? '' : ' '));
   }
   return lines;
 }
@@ -102,7 +106,7 @@ export function hexLines(bytes) {
  * @returns {Editable}
  */
 export function editable(bytes, format) {
-  if (format === 'hex') return { format, text: hexLines(bytes).join('\n'), crlf: false };
+  if (format === 'hex') return { format, text: hexLines(bytes, bytes.length > MAX_SPACED_BYTES).join('\n'), crlf: false };
   const text = decode(bytes);
   if (text === null) throw new Error('This value is not UTF-8, so only hex can edit it without loss.');
   const crlf = text.includes('\r');

@@ -8,8 +8,12 @@ import { Latest } from './store.js';
 import { preview } from './value.js';
 
 /** @typedef {import('./store.js').Preview & {key: string, revision: string}} Row */
+/** @typedef {{rows: Row[], next: string | null, scanned: number}} Found */
 
 const PAGE_ROWS = 100;
+
+/** @type {Found} */
+const START = { rows: [], next: '', scanned: 0 };
 
 /** The keys below `folder` at `revision`; with a `text`, those that contain it. */
 class KeyList extends Element {
@@ -24,6 +28,7 @@ class KeyList extends Element {
   };
 
   #scanning = new Latest();
+  #extended = false;
 
   constructor() {
     super();
@@ -32,7 +37,7 @@ class KeyList extends Element {
     this.text = '';
     this.inValues = false;
     this.changed = 0;
-    /** @type {{rows: Row[], next: string | null, scanned: number} | null} */
+    /** @type {Found | null} */
     this.found = null;
     /** @type {unknown} */
     this.error = null;
@@ -41,16 +46,19 @@ class KeyList extends Element {
   /** @param {import('lit').PropertyValues} changed */
   willUpdate(changed) {
     if (changed.has('text') || changed.has('inValues')) this.found = null;
-    // A search may scan all keys, and a long list takes many requests: neither follows each change.
-    const follows = !this.text && !this.#scanning.busy && (this.found?.rows.length ?? 0) <= PAGE_ROWS;
-    if (['revision', 'text', 'inValues'].some((name) => changed.has(name)) || (changed.has('changed') && follows)) {
-      this.#scan({ rows: [], next: '', scanned: 0 });
-    }
+    if (['revision', 'text', 'inValues'].some((name) => changed.has(name))) this.#scan(START);
+    else if (changed.has('changed')) this.#follow();
   }
 
-  /** @param {{rows: Row[], next: string | null, scanned: number}} start */
+  /** A search may scan all keys, and a long list takes many requests: neither follows each change. */
+  #follow() {
+    if (!this.text && !this.#scanning.busy && !this.#extended) this.#scan(START);
+  }
+
+  /** @param {Found} start */
   async #scan(start) {
     const { changed } = this;
+    this.#extended = start !== START;
     const query = {
       prefix: btoa(this.folder),
       text: btoa(this.text),
@@ -69,7 +77,8 @@ class KeyList extends Element {
       },
       (error) => (this.error = error),
     );
-    this.requestUpdate(...(changed === this.changed ? [] : /** @type {[string, number]} */ (['changed', changed])));
+    if (changed !== this.changed) this.#follow();
+    this.requestUpdate();
   }
 
   render() {

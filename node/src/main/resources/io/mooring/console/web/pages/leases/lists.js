@@ -60,7 +60,7 @@ class LeaseLists extends Element {
       this.signal,
       async (signal) => {
         await Promise.all([
-          timed('leases/list', { prefix }, signal).then((leases) => (this.leases = leases)),
+          timed('leases/list', { prefix }, signal).then((leases) => (this.leases = this.#steady(leases))),
           timed('locks/list', { prefix, numbered: this.numbered ? '1' : '0' }, signal).then((queues) => (this.queues = queues)),
         ]);
         this.error = null;
@@ -69,17 +69,26 @@ class LeaseLists extends Element {
     );
   }
 
+  /** Renewals reorder the list all the time, but no row may move under the user's hand. @param {Leases} leases */
+  #steady(leases) {
+    if (!this.leases || !this.querySelector('.table:hover, .table a:focus-visible')) return leases;
+    const places = new Map(this.leases.rows.map((row, i) => [row.lease, i]));
+    const place = (/** @type {Lease} */ row) => places.get(row.lease) ?? places.size;
+    return { ...leases, rows: [...leases.rows].sort((a, b) => place(a) - place(b)) };
+  }
+
   render() {
     const { leases, queues } = this;
     if (!leases && this.error) return failure(this.error);
-    const next = leases?.rows[0];
-    const untimed = next && leases?.rows.every((lease) => lease.remainingMs === null);
+    const times = leases?.rows.flatMap((lease) => lease.remainingMs ?? []) ?? [];
+    const untimed = leases?.rows.length && times.length === 0;
+    const next = leases && times.length ? html`<mc-countdown .until=${leases.at + Math.min(...times)}></mc-countdown>` : '–';
     return html`<div class="stack">
       ${this.error ? failure(this.error) : nothing}
       ${untimed ? notice('warn', 'The leader has not said when leases expire', 'Only it keeps their time. They are listed by id meanwhile.') : nothing}
       <div class="stats">
         ${stat('Leases', leases ? total(leases) : '–', !leases || leases.all ? 'In the cluster' : this.start ? 'With keys of this prefix' : 'With keys that you may read')}
-        ${stat('Next expiry', next?.remainingMs == null ? '–' : duration(Math.max(0, Math.round(next.remainingMs / 1000))), 'Unless it is renewed')}
+        ${stat('Next expiry', next, 'Unless it is renewed')}
         ${stat('Locks and elections', queues ? total(queues) : '–', 'With a holder')}
         ${stat('Waiting', queues ? count(queues.waiting) : '–', 'Behind the first in line')}
       </div>

@@ -33,7 +33,7 @@ export function queueSummary(queue, at) {
   const link = href('leases', { lock: typed(name) });
   return html`<li class="queue">
     <div class="spread">
-      <h3><a class="key-link" href=${link}>${name ? keyView(name, 80) : 'No name'}</a></h3>
+      <h3><a class="key-link" href=${link}>${keyView(name, 80)}</a></h3>
       ${kindBadge(queue)}
     </div>
     <ol>
