@@ -1,0 +1,77 @@
+package io.mooring.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.client.BlockingClient;
+import io.mooring.client.DistributedLock;
+import io.mooring.client.MooringClient;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The page of leases, locks and elections, on a follower, which must ask the leader for times. */
+@Tag("long")
+@ExtendWith(ConsoleExtension.class)
+class LeasesIT {
+
+  @Test
+  void theNextCandidateLeadsAfterARevocation(Browser browser, ConsoleCluster cluster) {
+    long north = cluster.grant(7000);
+    long south = cluster.grant(3000);
+    cluster.rpc(
+        "election/campaign",
+        JsonObject.of(
+            "name", bytes("/vote/boss"), "lease", "" + north, "value", bytes("<b>north")));
+    cluster.put("/vote/boss/" + Long.toHexString(south), "south", south);
+    browser.open(follower(cluster), "leases?prefix=/vote/");
+    browser.awaitText(".queue", "/vote/boss", "Election", "south");
+    browser.awaitText(".queue li:first-child", "Leads", "<b>north", "min");
+    browser.awaitText("tbody tr:first-child", Long.toHexString(south), "min");
+    browser.checkAccessibility();
+
+    browser.click("tbody tr:last-child a");
+    browser.awaitText(".lease-keys", "/vote/boss/" + Long.toHexString(north));
+    browser.press("Revoke");
+    browser.awaitText("dialog", "1 key");
+    assertThat(ttl(cluster, north)).isPositive();
+    browser.click("dialog .primary");
+    browser.awaitGone("mc-lease");
+    browser.type("[type=search]", "/vote/");
+    browser.awaitText(".queue li:first-child", "Leads", "south");
+    assertThat(ttl(cluster, north)).isEqualTo(-1);
+  }
+
+  @Test
+  void aSemaphoreOfTheJavaClientIsOneQueue(Browser browser, ConsoleCluster cluster) {
+    try (MooringClient client = MooringClient.connect(cluster.url(0))) {
+      BlockingClient store = client.blocking();
+      DistributedLock exports = client.semaphore("/permits/exports", 2);
+      long first = store.acquire(exports).token();
+      store.acquire(exports);
+      var unused = exports.acquire();
+      browser.open(follower(cluster), "leases?prefix=/permits/");
+      browser.awaitText(".queue li:nth-child(3)", "Waits");
+      browser.click(".queue h3 a");
+      browser.awaitText("tbody tr:first-child", "Holds", Long.toString(first));
+      browser.type(".permits input", "2");
+      browser.awaitText("tbody tr:nth-child(2)", "Holds");
+      browser.awaitText("tbody tr:nth-child(3)", "Waits");
+    }
+  }
+
+  private static String follower(ConsoleCluster cluster) {
+    return cluster.url((cluster.leader() + 1) % 3);
+  }
+
+  private static long ttl(ConsoleCluster cluster, long lease) {
+    JsonObject reply = cluster.rpc("lease/timetolive", JsonObject.of("ID", Long.toString(lease)));
+    return Long.parseLong(reply.getString("TTL"));
+  }
+
+  private static String bytes(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+  }
+}
