@@ -45,7 +45,9 @@ public record Service(
   static List<Instance> withId(TreeReader<Instance> instances, String id) {
     List<Instance> found = new ArrayList<>();
     byte[] from = new byte[0];
-    for (TreeCursor<Instance> rest; (rest = instances.cursor(from, null)).next(); ) {
+    for (TreeCursor<Instance> rest = instances.cursor(from, null);
+        rest.next();
+        rest = instances.cursor(from, null)) {
       ByteString directory = ByteString.copyFrom(rest.key(), 0, KeyNames.lastSegmentAt(rest.key()));
       byte[] end = Check.present(KeyRange.ofPrefix(directory).to(), "a key without a slash");
       if (rest.value().source().idIsAddress()) {

@@ -64,7 +64,8 @@ class CatalogueClusterTest {
                       .map(lease -> lease.toString().contains("\"held\":true"))
                       .containsExactly(true, true, true, false));
 
-      cluster.besides(follower).forEach(ControlledMember::kill);
+      cluster.besides(leader).get(1).kill(); // first, or it could elect the follower
+      leader.kill();
       assertThat(api.each("instances?ttl=true", "id")).hasSize(4);
       assertThat(api.outcome("GET instances?held=true", "")).startsWith("50");
 

@@ -9,7 +9,6 @@ import com.google.protobuf.ByteString;
 import io.mooring.base.Limits;
 import io.mooring.machine.mvcc.KeyRange;
 import java.lang.management.ManagementFactory;
-import java.lang.ref.Reference;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -155,11 +154,10 @@ class CatalogueIndexTest {
     }
     CatalogueView view = keys.view();
     long used = usedHeap() - before;
-    Reference.reachabilityFence(keys);
 
     System.out.printf(
         "%d bytes an instance, estimated %d%n", used / 100_000, view.bytes() / 100_000);
-    assertThat(view.instanceCount()).isEqualTo(100_000);
+    assertThat(keys.view().instanceCount()).isEqualTo(100_000);
     assertThat(used).isLessThanOrEqualTo(500L * 100_000).isLessThanOrEqualTo(view.bytes());
   }
 

@@ -79,7 +79,7 @@ class DecodersTest {
   /** The first key and value are those of go-zero 1.11.0's publisher. */
   @Test
   void goZero() {
-    assertThat(decoded("user.rpc/7587891234567890123", "10.0.2.5:8080"))
+    assertThat(decoded("user.rpc/2350357844484538538", "10.0.2.5:8080"))
         .isEqualTo(
             "go-zero user.rpc 10.0.2.5:8080 UP 10.0.2.5:8080 [grpc://10.0.2.5:8080] v= w=100 p=0"
                 + " {}");

@@ -18,6 +18,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -127,6 +128,7 @@ class CatalogueApiTest {
   }
 
   @Test
+  @Tag("long")
   void theJavaClientObeysADrain() {
     String target = "{'service':'own','id':'10.0.0.7:9000'";
     try (MooringClient client =
