@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.cli.Terminal;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.RawClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -132,6 +134,14 @@ class LocalClusterIT {
       assertThat(get(22379 + offset, "/services/")).isEqualTo(10);
       assertThat(new Terminal().output("services cart --endpoints 127.0.0.1:" + (2379 + offset)))
           .containsPattern("cart +10.0.0.\\d+:8080 +UP");
+      CatalogueClient catalogue = new CatalogueClient(2379 + offset);
+      Awaitility.await()
+          .untilAsserted(
+              () ->
+                  assertThat(catalogue.each("instances", "framework"))
+                      .contains("mooring", "kratos", "kitex", "dubbo"));
+      assertThat(catalogue.each("instances?status=DRAINED", "service")).containsExactly("payment");
+      assertThat(catalogue.each("skipped", "key")).isEmpty();
       demo.sigterm();
       assertThat(demo.awaitEnd()).isZero();
     }
