@@ -60,7 +60,7 @@ export function enginesCard(cluster, selected) {
   const absent = cluster.members.filter((member) => member.state !== 'up');
   const hint = absent.length
     ? `No figures from ${absent.map((member) => member.name || member.id).join(', ')}`
-    : 'The same data on each member';
+    : 'The bars compare the members within a row';
   return card(
     { title: 'Engines side by side', hint, flush: true },
     html`<div class="table engines" role="group" aria-label="Figures of the engines" tabindex="0">

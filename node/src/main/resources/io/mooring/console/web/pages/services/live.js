@@ -50,6 +50,7 @@ export class LiveCatalogue {
     if (filter.service !== this.#filter.service) {
       this.instances = null;
     }
+    this.abort();
     this.#filter = filter;
     this.timeline = this.timeline.filter((change) => inScope(change.instance, filter));
     return this.reload();
@@ -63,7 +64,6 @@ export class LiveCatalogue {
 
   /** Reads everything. The time of the leases comes last, since it has to wait for a leader. */
   async reload() {
-    this.abort();
     const { signal } = this.#loading;
     await this.#load(() => [this.#loadServices(), this.#loadInstances(false), this.#loadTimeline()]);
     if (!signal.aborted) {

@@ -42,7 +42,7 @@ class Timeline extends Element {
       ${icon(this.paused ? 'play' : 'pause')} ${this.paused ? 'Resume' : 'Pause'}
     </button>`;
     return card(
-      { title: 'Timeline', hint: this.paused ? 'Paused' : 'Arrivals and departures, live', actions: toggle, flush: true },
+      { title: 'Timeline', hint: this.paused ? 'Paused' : 'Live', actions: toggle, flush: true },
       changes.length === 0
         ? html`<p class="timeline-empty muted">This member has seen none lately.</p>`
         : html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
