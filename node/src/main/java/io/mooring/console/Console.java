@@ -32,7 +32,8 @@ public final class Console {
       ServiceFactory.Services services,
       ReaderPool readers,
       Traffic traffic,
-      ClusterParts cluster) {
+      ClusterParts cluster,
+      DnsRoutes dns) {
 
     /** The way to the state of the member. */
     AccessControl access() {
@@ -66,6 +67,7 @@ public final class Console {
     new MemberRoutes(parts).addTo(routes);
     new LeaderRoutes(parts).addTo(routes);
     new BackupRoutes(parts).addTo(routes);
+    parts.dns().addTo(routes);
     ReadableKeys.Source keys = new ReadableKeys.Source(parts.access(), parts.readers());
     new KeyRoutes(keys).addTo(routes);
     new LeaseRoutes(keys, parts.cluster().expiries()).addTo(routes);

@@ -117,7 +117,7 @@ final class Assembly {
     Catalogue catalogue = newCatalogue();
     undo.push(catalogue::close);
     DnsServer dns = config.dns().listen() == null ? null : startDns(catalogue);
-    ClientApi api = new ClientApi(core, background, readers, calls, logins, catalogue);
+    ClientApi api = new ClientApi(core, background, readers, calls, logins, catalogue, dns);
     InternalListeners metrics =
         Futures.await(
             InternalListeners.start(

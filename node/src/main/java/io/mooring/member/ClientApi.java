@@ -8,6 +8,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.console.Assets;
 import io.mooring.console.ClusterParts;
 import io.mooring.console.Console;
+import io.mooring.console.DnsRoutes;
 import io.mooring.console.Inquiries;
 import io.mooring.console.MemberActivity;
 import io.mooring.console.MemberFigures;
@@ -27,6 +28,7 @@ import io.mooring.metrics.StoreMetrics;
 import io.mooring.metrics.WatchMetrics;
 import io.mooring.net.catalogue.CatalogueApi;
 import io.mooring.net.catalogue.CatalogueRoutes;
+import io.mooring.net.dns.DnsServer;
 import io.mooring.net.gateway.JsonGateway;
 import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcHandler;
@@ -91,6 +93,7 @@ final class ClientApi {
   private final RequestBudget requests;
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
+  private final @Nullable DnsServer dns;
   private final AtomicInteger catalogueStreams = new AtomicInteger();
   private final Traffic traffic;
   private final Assets consoleFiles;
@@ -114,9 +117,11 @@ final class ClientApi {
       Readers readers,
       GrpcStats grpcStats,
       Logins logins,
-      Catalogue catalogue) {
+      Catalogue catalogue,
+      @Nullable DnsServer dns) {
     this.core = core;
     this.catalogue = catalogue;
+    this.dns = dns;
     this.vertx = core.loops().vertx();
     this.member = core.info();
     this.timing = core.config().timing();
@@ -191,8 +196,10 @@ final class ClientApi {
                 grpc.calls());
     new CatalogueRoutes(loop, core.config().catalogue().enabled(), catalogueApi).addTo(router);
     if (http.console()) {
+      DnsRoutes names = new DnsRoutes(dns, catalogue, services.catalogueService(hub, own));
       new Console(
-              new Console.Parts(loop, member, consensus, own, readers, traffic, clusterParts()),
+              new Console.Parts(
+                  loop, member, consensus, own, readers, traffic, clusterParts(), names),
               consoleFiles)
           .addTo(router);
     }

@@ -72,6 +72,8 @@ class ConsoleAccessTest {
           new Row("POST leases/one", Who.USER, "id=9"),
           new Row("POST locks/list", Who.USER, ""),
           new Row("POST locks/one", Who.USER, "name=aw%3D%3D"),
+          // Services
+          new Row("GET dns", Who.USER, "service=pay"),
           // The shell
           new Row("GET session", Who.ANYONE, ""));
 

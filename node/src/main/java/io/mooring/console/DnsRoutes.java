@@ -1,0 +1,62 @@
+package io.mooring.console;
+
+import io.mooring.net.dns.DnsServer;
+import io.mooring.registry.CatalogueReader;
+import io.mooring.registry.Selection;
+import io.mooring.registry.Service;
+import io.mooring.service.CatalogueService;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The route that tells where, and under which name, DNS answers for a service. One for each loop.
+ */
+public final class DnsRoutes {
+
+  private final @Nullable DnsServer dns;
+  private final CatalogueReader catalogue;
+  private final CatalogueService access;
+
+  /**
+   * Creates the route of a client loop.
+   *
+   * @param dns null if the member serves none
+   */
+  public DnsRoutes(@Nullable DnsServer dns, CatalogueReader catalogue, CatalogueService access) {
+    this.dns = dns;
+    this.catalogue = catalogue;
+    this.access = access;
+  }
+
+  void addTo(ApiRoutes api) {
+    api.get("dns", Need.USER, this::name);
+  }
+
+  private Future<JsonObject> name(ApiCall call) {
+    String name = call.required("service");
+    DnsServer server = dns;
+    if (server == null) {
+      return Future.succeededFuture(new JsonObject().put("enabled", false));
+    }
+    InetSocketAddress address = server.address();
+    JsonObject answer = new JsonObject().put("enabled", true).put("port", address.getPort());
+    if (!address.getAddress().isAnyLocalAddress()) {
+      answer.put("host", address.getAddress().getHostAddress());
+    }
+    return access
+        .reader(call.context())
+        .compose(
+            reader -> {
+              // A user must not learn here that a service exists of which it may read nothing.
+              Service service = catalogue.view().service(name);
+              if (service == null || Selection.of(reader::mayRead).count(service).total() == 0) {
+                return Future.succeededFuture(answer);
+              }
+              return Future.fromCompletionStage(server.nameOf(name), Vertx.currentContext())
+                  .map(found -> answer.put("name", found.orElse(null)));
+            });
+  }
+}
