@@ -181,6 +181,13 @@ final class Browser implements AutoCloseable {
     }
   }
 
+  /** Lets the browser save downloads, in a directory. */
+  void downloadTo(Path directory) {
+    driver.executeCdpCommand(
+        "Browser.setDownloadBehavior",
+        Map.of("behavior", "allow", "downloadPath", directory.toString()));
+  }
+
   /** Lets this test have refused requests and lost connections, which Chromium logs as errors. */
   void allowFailedRequests() {
     requestsMayFail = true;

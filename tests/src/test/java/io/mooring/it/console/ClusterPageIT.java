@@ -1,0 +1,110 @@
+package io.mooring.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.cli.Terminal;
+import io.mooring.testing.TestNode;
+import io.mooring.testkit.MooringCluster;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The page Cluster and engines, in a browser. */
+@Tag("long")
+@ExtendWith(ConsoleExtension.class)
+class ClusterPageIT {
+
+  private static final String MARKUP = "<img src=x onerror=alert(1)>";
+
+  @Test
+  void aFollowerShowsAllEnginesAndMovesTheLeader(Browser browser, ConsoleCluster cluster) {
+    int leader = cluster.leader();
+    int next = (leader + 2) % 3;
+    String id = Long.toHexString(cluster.servers().memberId(next));
+    browser.open(cluster.url((leader + 1) % 3), "cluster?member=" + id);
+    browser.awaitText(".engines thead", "lmdb", "rocksdb", "memory");
+    browser.awaitText(".member-card.selected", id, "Follower");
+    String name = browser.text(".member-card.selected h2");
+
+    browser.press("Make leader: " + name);
+    browser.press("Cancel");
+    assertThat(cluster.leader()).isEqualTo(leader);
+    browser.press("Make leader: " + name);
+    browser.press("Move the leader");
+    browser.awaitText(".member-card.leads", id);
+    browser.awaitText(".terms tbody tr:first-child", name);
+    assertThat(cluster.leader()).isEqualTo(next);
+    browser.checkAccessibility();
+  }
+
+  @Test
+  void aDownloadedBackupRestores(Browser browser, ConsoleCluster cluster, @TempDir Path temp)
+      throws Exception {
+    String value = "v".repeat(1_000_000);
+    cluster.put("/backup/key", value);
+    Path downloads = Files.createDirectory(temp.resolve("downloads"));
+    browser.downloadTo(downloads);
+    browser.open(cluster.url(0), "cluster");
+    browser.press("Download a backup");
+    browser.press("Download");
+    Path file =
+        await()
+            .until(
+                () -> {
+                  try (Stream<Path> files = Files.list(downloads)) {
+                    return files.filter(each -> each.toString().endsWith(".db")).findAny();
+                  }
+                },
+                Optional::isPresent)
+            .orElseThrow();
+
+    Path data = temp.resolve("restored");
+    new Terminal()
+        .output(
+            "snapshot",
+            List.of("restore", file.toString(), "--data-dir=" + data, "--storage-engine=lmdb"));
+    try (TestNode node = TestNode.start(data, "lmdb")) {
+      JsonCaller restored = new JsonCaller(URI.create("http://127.0.0.1:" + node.clientPort()), "");
+      assertThat(restored.rpc("kv/range", JsonCaller.key("/backup/key")).encode())
+          .contains(JsonCaller.base64(value));
+    }
+  }
+
+  @Test
+  void onlyRootSeesKeysAndActionsAndAllSeeAMemberThatIsDown(Browser browser) {
+    try (MooringCluster cluster =
+        MooringCluster.builder()
+            .members(3)
+            .user("root", "root")
+            .user("ann", "ann", "/ann/")
+            .flag("warning-unary-request-duration", "1ns")
+            .start()) {
+      URI url = cluster.leader().clientUrl();
+      JsonCaller.of(url, "root", "root").put("/secret/" + MARKUP, "v", 0);
+      String stopped = cluster.followers().get(0).name();
+      cluster.followers().get(0).kill();
+
+      browser.allowFailedRequests();
+      browser.open(url.toString(), "cluster");
+      browser.logIn("ann");
+      browser.awaitText(".member-card.down", stopped, "Down");
+      browser.awaitText("main", "No figures from " + stopped, "only a user with the role root");
+      assertThat(browser.text("main")).doesNotContain("secret", "Make leader", "Download a backup");
+
+      browser.script("sessionStorage.clear()");
+      browser.open(url.toString(), "cluster");
+      browser.logIn("root");
+      browser.awaitText(".slow-requests", "PUT", "/secret/" + MARKUP);
+      assertThat(browser.script("return document.querySelector('main img')")).isNull();
+      browser.checkAccessibility();
+    }
+  }
+}

@@ -1,0 +1,163 @@
+package io.mooring.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.testkit.MooringCluster;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.openqa.selenium.Keys;
+
+/** The page Services, in a browser. */
+@Tag("long")
+@ExtendWith(ConsoleExtension.class)
+class ServicesPageIT {
+
+  private static final String MARKUP = "<img src=x onerror=alert(1)>";
+  private static final String ROWS = ".instances tbody";
+
+  @Test
+  void instancesArriveAndLeaveLiveAndAreFilteredByMetadata(
+      Browser browser, ConsoleCluster cluster) {
+    long lease = cluster.grant(600);
+    cluster.put("/services/live/a", instance("live", "10.0.0.1:80", "eu-1"), lease);
+    browser.open(cluster.url(1), "services?service=live");
+    browser.awaitText(ROWS, "10.0.0.1:80", "Mooring", "Up", "zone=eu-1");
+    browser.awaitText(ROWS + " mc-countdown", "min");
+
+    cluster.put("/microservices/live/b", instance("live", "10.0.0.2:80", "eu-2"));
+    browser.awaitText(".timeline", "10.0.0.2:80 arrived");
+    browser.awaitText(ROWS, "10.0.0.2:80", "Kratos", "No lease");
+    browser.awaitText(".service-list [aria-current]", "2 up");
+
+    browser.type("[name=entry]", "zone=eu-2" + Keys.ENTER);
+    browser.awaitNoText(ROWS, "10.0.0.1:80");
+    browser.visit((String) browser.script("return location.href"));
+    browser.awaitText(ROWS, "10.0.0.2:80");
+    assertThat(browser.text(ROWS)).doesNotContain("10.0.0.1:80");
+    browser.press("Remove the filter zone=eu-2");
+    browser.awaitText(ROWS, "10.0.0.1:80");
+
+    cluster.rpc("lease/revoke", JsonObject.of("ID", Long.toString(lease)));
+    browser.awaitText(".timeline li:first-child", "10.0.0.1:80 left");
+    browser.awaitNoText(ROWS, "10.0.0.1:80");
+    browser.awaitText(".service-list [aria-current]", "1 up");
+  }
+
+  @Test
+  void markupStaysTextAndADrainAsksFirst(Browser browser, ConsoleCluster cluster) {
+    String service = "drain" + MARKUP;
+    cluster.put(
+        "/microservices/" + service + "/" + MARKUP, instance(service, "10.0.1.1:80", MARKUP));
+    cluster.put("/microservices/broken/" + MARKUP, MARKUP);
+    browser.open(cluster.url(0), "services");
+    browser.type(".service-list input", "drain<");
+    browser.awaitNoText(".service-list", "live");
+    browser.awaitText(".service-list li:nth-child(2)", service);
+    browser.click(".service-list li:nth-child(2) a");
+    browser.awaitText(".instances h2", service);
+    browser.awaitText(ROWS, "10.0.1.1:80", "zone=" + MARKUP);
+    browser.click(".findings summary");
+    browser.awaitText(".findings", "/microservices/broken/" + MARKUP);
+
+    browser.press("Drain 10.0.1.1:80");
+    browser.awaitText("dialog", service, "own clients still see it", "last instance that is up");
+    browser.press("Cancel");
+    assertThat(controls(cluster, service)).isZero();
+    browser.press("Drain 10.0.1.1:80");
+    browser.type("dialog input", MARKUP);
+    browser.press("Drain");
+    browser.awaitText(ROWS, "Drained", MARKUP + ", by console");
+    browser.awaitText(".timeline", "is drained");
+    assertThat(controls(cluster, service)).isOne();
+    assertThat(browser.script("return document.querySelector('main img')")).isNull();
+    browser.checkAccessibility();
+
+    browser.press("Undrain 10.0.1.1:80");
+    browser.press("Undrain");
+    browser.awaitNoText(ROWS, "Drained");
+    assertThat(controls(cluster, service)).isZero();
+  }
+
+  @Test
+  void aUserSeesOnlyItsInstancesAndWhoIsHeld(Browser browser) {
+    try (MooringCluster cluster =
+        MooringCluster.builder()
+            .user("root", "root")
+            .user("ann", "ann", "/services/pay/")
+            .flag("lease-expiry-guard-prefixes", "/services/*=50")
+            .flag("catalogue-max-bytes", "64KiB")
+            .dns()
+            .flag("dns-prefixes", "/services/")
+            .start()) {
+      URI url = cluster.member(0).clientUrl();
+      JsonCaller root = JsonCaller.of(url, "root", "root");
+      root.put("/services/secret/a", instance("secret", "10.9.9.9:80", "z"), 0);
+      browser.allowFailedRequests();
+      browser.open(url.toString(), "services");
+      browser.logIn("ann");
+      browser.awaitText("main", "No service is registered yet", "etcdctl --endpoints " + url);
+
+      for (int lease = 1; lease <= 3; lease++) {
+        root.rpc("lease/grant", JsonObject.of("ID", lease, "TTL", 600));
+        root.put("/services/pay/i" + lease, instance("pay", "10.0.2." + lease + ":80", "z"), lease);
+      }
+      browser.awaitText("main", "3 instances in 1 service");
+      browser.click(".service-list li:nth-child(2) a");
+      browser.awaitText(".dns-line", "pay.service.mooring");
+      browser.press("Drain 10.0.2.1:80");
+      browser.press("Drain");
+      browser.awaitText(".toast", "Could not drain. Permission denied.");
+
+      // The guard holds only leases that were renewed for half their time, by the real clock.
+      for (int lease = 4; lease <= 6; lease++) {
+        root.rpc("lease/grant", JsonObject.of("ID", lease, "TTL", 5));
+        root.put("/services/pay/i" + (lease - 3), instance("pay", "10.0.2.9:80", "z"), lease);
+      }
+      await()
+          .during(Duration.ofSeconds(3))
+          .until(
+              () ->
+                  IntStream.rangeClosed(4, 6)
+                      .mapToObj(lease -> root.rpc("lease/keepalive", JsonObject.of("ID", lease)))
+                      .allMatch(renewed -> renewed.getJsonObject("result").containsKey("TTL")));
+      browser.awaitText("main", "The expiry guard holds 3 instances", "Held by the guard");
+
+      for (int i = 0; i < 5; i++) {
+        root.put(
+            "/services/secret/large" + i,
+            instance("secret", "10.9.9.8:80", i + "z".repeat(14_000)),
+            0);
+      }
+      browser.awaitText("main", "The catalogue is incomplete");
+      assertThat(browser.text("main")).doesNotContain("secret", "10.9.9.");
+    }
+  }
+
+  private static int controls(ConsoleCluster cluster, String service) {
+    String directory = "/mooring/registry/control/" + service;
+    JsonObject range =
+        JsonCaller.key(directory + "/").put("range_end", JsonCaller.base64(directory + "0"));
+    return cluster.rpc("kv/range", range).getJsonArray("kvs", new JsonArray()).size();
+  }
+
+  /** The value that the Java client and Kratos write. */
+  private static String instance(String service, String address, String zone) {
+    return JsonObject.of(
+            "name",
+            service,
+            "Addr",
+            address,
+            "endpoints",
+            JsonArray.of("grpc://" + address),
+            "metadata",
+            JsonObject.of("zone", zone))
+        .encode();
+  }
+}
