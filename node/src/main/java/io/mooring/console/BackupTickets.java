@@ -3,9 +3,9 @@ package io.mooring.console;
 import io.mooring.api.error.EtcdError;
 import io.mooring.service.Credentials;
 import java.security.SecureRandom;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupTickets {
 
-  static final long LIFETIME_NS = TimeUnit.SECONDS.toNanos(30);
-  static final int MAX_TICKETS = 64;
+  private static final long LIFETIME_NS = TimeUnit.SECONDS.toNanos(30);
+  private static final int MAX_TICKETS = 64;
 
   private record Ticket(Credentials credentials, long issuedNs) {}
 
   private final SecureRandom random = new SecureRandom();
-  private final Map<String, Ticket> tickets = new HashMap<>();
+  private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
 
   /** Returns a ticket that stands for the credentials. */
-  synchronized String issue(Credentials credentials, long nowNs) {
+  String issue(Credentials credentials, long nowNs) {
     expire(nowNs);
-    if (tickets.size() == MAX_TICKETS) {
+    if (tickets.size() >= MAX_TICKETS) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
     byte[] secret = new byte[16];
@@ -38,7 +38,7 @@ final class BackupTickets {
   }
 
   /** Returns the credentials of a ticket; null if it is unknown, used or expired. */
-  synchronized @Nullable Credentials redeem(String name, long nowNs) {
+  @Nullable Credentials redeem(String name, long nowNs) {
     expire(nowNs);
     Ticket ticket = tickets.remove(name);
     return ticket == null ? null : ticket.credentials;

@@ -10,10 +10,15 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What is slow on a member: its latest slow requests, and its watch streams that lag. Both name the
@@ -33,8 +38,11 @@ public final class MemberActivity {
 
   private final List<WatchHub> hubs;
 
-  /** Guarded by itself. */
-  private final ArrayDeque<Seen> newestFirst = new ArrayDeque<>();
+  /** A ring, in which the oldest request is overwritten. */
+  private final AtomicReferenceArray<@Nullable Seen> latest =
+      new AtomicReferenceArray<>(MAX_REQUESTS);
+
+  private final AtomicLong slowCount = new AtomicLong();
 
   /**
    * Creates the activity of a member.
@@ -47,12 +55,8 @@ public final class MemberActivity {
 
   /** Keeps a slow request, in place of the oldest one. */
   public void slow(SlowRequest request) {
-    synchronized (newestFirst) {
-      newestFirst.addFirst(new Seen(request, System.nanoTime()));
-      if (newestFirst.size() > MAX_REQUESTS) {
-        newestFirst.removeLast();
-      }
-    }
+    latest.set(
+        (int) (slowCount.getAndIncrement() % MAX_REQUESTS), new Seen(request, System.nanoTime()));
   }
 
   /** Answers the inquiries for the activity. */
@@ -70,13 +74,15 @@ public final class MemberActivity {
   }
 
   private JsonArray slowRequests() {
-    List<Seen> all;
-    synchronized (newestFirst) {
-      all = List.copyOf(newestFirst);
-    }
+    List<Seen> newestFirst =
+        IntStream.range(0, MAX_REQUESTS)
+            .mapToObj(latest::get)
+            .filter(Objects::nonNull)
+            .sorted(Comparator.comparingLong(Seen::atNs).reversed())
+            .toList();
     long nowNs = System.nanoTime();
     JsonArray requests = new JsonArray();
-    for (Seen seen : all) {
+    for (Seen seen : newestFirst) {
       SlowRequest request = seen.request;
       requests.add(
           new JsonObject()

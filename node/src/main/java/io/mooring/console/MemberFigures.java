@@ -2,6 +2,7 @@ package io.mooring.console;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Histogram;
+import io.mooring.base.Resources;
 import io.mooring.machine.View;
 import io.mooring.peer.PeerMeter;
 import io.mooring.raft.Consensus;
@@ -63,7 +64,7 @@ public record MemberFigures(
             .put("version", member.ownVersion())
             .put("uptimeSeconds", uptimeNs.getAsLong() / 1e9)
             .put("heapUsed", runtime.totalMemory() - runtime.freeMemory())
-            .put("heapMax", runtime.maxMemory())
+            .put("heapMax", Resources.PROCESS.heapBytes()) // both are of the whole process
             .put("term", raft.term())
             .put("commitIndex", raft.commitIndex())
             .put("appliedIndex", raft.appliedIndex())

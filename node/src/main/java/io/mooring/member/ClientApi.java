@@ -69,8 +69,10 @@ import io.vertx.ext.web.Router;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -103,8 +105,8 @@ final class ClientApi {
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
 
-  /** Null until a console needs them: that of this member, or of another. Guarded by this. */
-  private @Nullable ClusterParts clusterParts;
+  /** Null until a console needs them: that of this member, or of another. */
+  private final AtomicReference<@Nullable ClusterParts> clusterParts = new AtomicReference<>();
 
   /**
    * Prepares the services, and registers their metrics.
@@ -231,32 +233,34 @@ final class ClientApi {
     return clusterParts().inquiries().respond(core.loops().peer(), question, deadlineNs);
   }
 
-  private synchronized ClusterParts clusterParts() {
-    if (clusterParts == null) {
-      ServiceFactory.Core own = services.core(core.loops().peer());
-      MemberStorage storage = core.storage();
-      clusterParts =
-          new ClusterParts(
-              new Inquiries(member.memberId(), own.access(), core.network()::inquire),
-              new MemberFigures(
-                  member,
-                  consensus,
-                  consensus.links(),
-                  core.network().meters(),
-                  new MemberFigures.Storage(
-                      administration.capacity(),
-                      core.disk()::freeBytes,
-                      storage.log().meter().fsyncNs(),
-                      storage.engineEvents().writesNs()),
-                  hubs,
-                  traffic,
-                  () -> System.nanoTime() - startedNs),
-              activity,
-              services.maintenanceService(own, administration),
-              consensus,
-              leases);
-    }
-    return clusterParts;
+  /** Any loop. Of two that make the parts at the same time, both get those of the first. */
+  private ClusterParts clusterParts() {
+    return Objects.requireNonNull(
+        clusterParts.updateAndGet(made -> made == null ? newClusterParts() : made));
+  }
+
+  private ClusterParts newClusterParts() {
+    ServiceFactory.Core own = services.core(core.loops().peer());
+    MemberStorage storage = core.storage();
+    return new ClusterParts(
+        new Inquiries(member.memberId(), own.access(), core.network()::inquire),
+        new MemberFigures(
+            member,
+            consensus,
+            consensus.links(),
+            core.network().meters(),
+            new MemberFigures.Storage(
+                administration.capacity(),
+                core.disk()::freeBytes,
+                storage.log().meter().fsyncNs(),
+                storage.engineEvents().writesNs()),
+            hubs,
+            traffic,
+            () -> System.nanoTime() - startedNs),
+        activity,
+        services.maintenanceService(own, administration),
+        consensus,
+        leases);
   }
 
   private ServiceFactory factory(ServiceFactory.Memory memory, Logins logins, ServiceStats stats) {
