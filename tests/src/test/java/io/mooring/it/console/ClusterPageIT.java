@@ -95,7 +95,7 @@ class ClusterPageIT {
       browser.allowFailedRequests();
       browser.open(url.toString(), "cluster");
       browser.logIn("ann");
-      browser.awaitText(".member-card.down", stopped, "Down");
+      browser.awaitText(".member-card.down", stopped, "Unreachable");
       browser.awaitText("main", "No figures from " + stopped, "only a user with the role root");
       assertThat(browser.text("main")).doesNotContain("secret", "Make leader", "Download a backup");
 

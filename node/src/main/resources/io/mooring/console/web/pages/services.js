@@ -34,6 +34,7 @@ class ServicesPage extends Page {
   #live = new LiveCatalogue(this.#filter, () => this.#draw());
   #drawnAt = 0;
   #drawing = false;
+  #revealed = '';
 
   constructor() {
     super();
@@ -78,6 +79,19 @@ class ServicesPage extends Page {
       if (this.#filter.service !== before) {
         void this.#loadDns();
       }
+    }
+  }
+
+  /** Scrolls the list, and not the page, to the service that a link names. */
+  updated() {
+    const { service } = this.#filter;
+    const entry = this.querySelector('.service-list li:has([aria-current])');
+    const list = entry?.parentElement;
+    if (list && service !== this.#revealed) {
+      this.#revealed = service;
+      const { top, bottom } = entry.getBoundingClientRect();
+      const frame = list.getBoundingClientRect();
+      list.scrollTop += Math.max(0, bottom - frame.bottom) + Math.min(0, top - frame.top);
     }
   }
 

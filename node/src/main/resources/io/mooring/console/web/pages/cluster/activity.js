@@ -14,11 +14,11 @@ const MAX_REQUESTS = 50;
 /**
  * The name of each cause of a slow request, and what helps.
  *
- * @type {Record<string, [string, string]>}
+ * @type {Record<string, [string, unknown]>}
  */
 const CAUSES = {
   QUEUE: ['Queue', 'Writes waited for a leader or for earlier writes. Look at the terms and the load.'],
-  DISK: ['Disk', 'The log was synced slowly. Give it a faster disk, or one of its own with --wal-dir.'],
+  DISK: ['Disk', html`The log was synced slowly. Give it a faster disk, or one of its own with <code>--wal-dir</code>.`],
   QUORUM: ['Quorum', 'A majority was slow to answer. Look at the other members’ disks and round trips.'],
   APPLY: ['Apply', 'Applying took long. Look for large transactions or deletes, and at the backlog.'],
   READ_INDEX: ['Read index', 'Reads waited for the leader to confirm them, or for this member to catch up.'],
@@ -112,7 +112,7 @@ function watched({ shape, key, end, watchers }) {
 /** @param {(SlowRequest & {member: string})[]} requests */
 function slowRequests(requests) {
   if (requests.length === 0) {
-    return quiet('check', 'No request has taken longer than --warning-unary-request-duration.');
+    return quiet('check', html`No request has taken longer than <code>--warning-unary-request-duration</code>.`);
   }
   const rows = requests.sort((a, b) => a.ageSeconds - b.ageSeconds).slice(0, MAX_REQUESTS);
   const causeOf = (/** @type {string} */ cause) => CAUSES[cause] ?? [cause, ''];

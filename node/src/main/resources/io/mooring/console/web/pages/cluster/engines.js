@@ -102,7 +102,7 @@ function row(figure, members) {
     <th scope="row">${figure.title} <span class="muted">${figure.hint}</span></th>
     ${values.map((value) =>
       value === undefined
-        ? html`<td><div class="figure muted"><span class="num">None</span></div></td>`
+        ? html`<td><div class="figure muted"><span class="num">–</span></div></td>`
         : html`<td>
             <div class="figure">
               <span class="num">${figure.format(value)}</span>

@@ -18,7 +18,7 @@ import { answering, mean } from './model.js';
 /** Why a member shows no figures. */
 const ABSENT = {
   down: {
-    label: 'Down',
+    label: 'Unreachable',
     tone: /** @type {const} */ ('bad'),
     text: 'It is not connected. Check that it runs, and that its peer URL can be reached.',
   },
@@ -110,7 +110,7 @@ function lag(member) {
   if (member.lag === undefined) {
     return [];
   }
-  return [['Lag', member.lag === 0 ? 'None' : plural(member.lag, 'entry', 'entries')]];
+  return [['Lag', plural(member.lag, 'entry', 'entries')]];
 }
 
 /**
@@ -125,7 +125,7 @@ function figures(cluster, member) {
     ['Applied', `Entry ${count(member.appliedIndex)}, term ${count(member.term)}`],
     ['Watchers', member.slowWatchers ? `${count(member.watchers)}, ${count(member.slowWatchers)} lagging` : count(member.watchers)],
     ['Heap', `${size(member.heapUsed)} of ${size(member.heapMax)}`],
-    ['Running', duration(member.uptimeSeconds)],
+    ['Uptime', duration(member.uptimeSeconds)],
     ['Release', member.version],
     ...(roundTrip === undefined
       ? []

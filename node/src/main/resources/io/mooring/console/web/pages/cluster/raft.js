@@ -29,7 +29,7 @@ export function termsCard(cluster) {
               {
                 title: 'Leaderless before',
                 numeric: true,
-                cell: (term) => (term.leaderlessSeconds ? latency(term.leaderlessSeconds) : 'No'),
+                cell: (term) => (term.leaderlessSeconds ? latency(term.leaderlessSeconds) : '–'),
               },
             ],
           })}
@@ -74,7 +74,7 @@ export function snapshotsCard(cluster) {
  * The body of a card that has nothing to list.
  *
  * @param {Parameters<typeof icon>[0]} symbol
- * @param {string} text
+ * @param {unknown} text
  */
 export function quiet(symbol, text) {
   return html`<p class="quiet-line">${icon(symbol)}<span>${text}</span></p>`;

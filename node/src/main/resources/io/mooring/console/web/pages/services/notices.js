@@ -28,7 +28,8 @@ export function notices(services, { held, skipped, orphaned }, undrain) {
       ? notice(
           'bad',
           'The catalogue is incomplete',
-          'It has reached the limit of its memory, so some instances are missing here and in DNS. Raise --catalogue-max-bytes, or give the member more heap.',
+          html`It has reached the limit of its memory, so some instances are missing here and in DNS. Raise
+          <code>--catalogue-max-bytes</code>, or give the member more heap.`,
         )
       : nothing}
     ${held?.total
