@@ -81,7 +81,7 @@ class KeysPage extends Page {
       this.span = { oldest: page.oldest, newest: page.revision };
     }
     // The parts are still loading. The next round finds what they have missed.
-    if (opening) return;
+    if (opening && !recovering) return;
     this.#after = page.revision;
     if (this.#revision && !recovering) return;
     /** @type {(import('./keys/history.js').Change & {key: string})[]} */
@@ -163,7 +163,7 @@ class KeysPage extends Page {
           </label>
         </div>
       </header>
-      <mc-key-list .folder=${prefix} .revision=${revision} .text=${fromTyped(this.#param('q'))} .inValues=${inValues}></mc-key-list>
+      <mc-key-list .folder=${prefix} .revision=${revision} .text=${fromTyped(this.#param('q'))} .inValues=${inValues} .changed=${this.changed}></mc-key-list>
     </section>`;
   }
 

@@ -52,7 +52,7 @@ class KeyList extends Element {
 
   /** A search may scan all keys, and a long list takes many requests: neither follows each change. */
   #follow() {
-    if (!this.text && !this.#scanning.busy && !this.#extended) this.#scan(START);
+    if (!this.#scanning.busy && (this.error || !(this.text || this.#extended))) this.#scan(START);
   }
 
   /** @param {Found} start */

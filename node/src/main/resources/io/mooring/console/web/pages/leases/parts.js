@@ -3,6 +3,10 @@ import { post } from '../../lib/api.js';
 import { hexId } from '../../lib/bytes.js';
 import { href } from '../../lib/router.js';
 import '../../ui/countdown.js';
+import { badge } from '../../ui/parts.js';
+
+/** The leader revokes a lease sooner than this, unless the expiry guard holds it. */
+const OVERDUE_MS = 1000;
 
 /**
  * A lease. `remainingMs` is null while no leader answers.
@@ -28,5 +32,6 @@ export const leaseLink = ({ lease }) =>
 /** @param {Timed} row @param {number} at */
 export function expiry({ lease, ttl, remainingMs }, at) {
   if (typeof remainingMs !== 'number') return html`<span class="muted">${lease === '0' ? 'Never' : 'Unknown'}</span>`;
+  if (remainingMs < -OVERDUE_MS) return badge('Overdue', 'warn');
   return html`<mc-countdown .until=${at + remainingMs} .total=${ttl}></mc-countdown>`;
 }
