@@ -69,7 +69,10 @@ final class ClassRules {
                   + " .api.storage.VersionCursor .api.storage.ChangeCursor"
                   + " .api.storage.TableCursor",
               ".api.storage.. .storage.. .machine.. .apply.. .read .watch .snapshot .backup"
-                  + " .registry.Reload .member.. .sim.. .bench.engine"),
+                  + " .registry.Reload .member.. .sim.. .bench.engine"
+                  // They read through ReadableKeys, which exists on reader threads only.
+                  + " .console.ReadableKeys .console.KeyTree .console.KeySearch .console.KeyHistory"
+                  + " .console.LeasedKeys .console.LockQueues"),
           Rule.never(
               "an engine needs neither protobuf nor Vert.x",
               ".api.storage.. .storage..",

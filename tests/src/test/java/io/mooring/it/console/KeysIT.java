@@ -84,7 +84,8 @@ class KeysIT {
     save(browser);
     assertThat(value(cluster, "exact"))
         .isEqualTo(
-            "{\r\n  \"id\": 12345678901234567890,\r\n  \"id\": 1.0,\r\n  \"s\": \"\\u0041\\\"}\"\r\n}");
+            "{\r\n  \"id\": 12345678901234567890,\r\n  \"id\": 1.0,\r\n"
+                + "  \"s\": \"\\u0041\\\"}\"\r\n}");
     assertThat(entries(cluster, "exact").getJsonObject(0).getString("lease"))
         .isEqualTo(Long.toString(lease));
   }

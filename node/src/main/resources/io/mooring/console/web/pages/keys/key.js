@@ -130,7 +130,9 @@ class Key extends Element {
     if (entry) return html`<mc-value .bytes=${entry.value}></mc-value>`;
     const title = this.revision ? `This key did not exist at revision ${this.revision}` : 'This key does not exist';
     const history = href('keys', { ...placeOf('key', key), tab: 'history' });
-    return empty('key', title, html`<p>Its <a href=${history}>history</a> has the values that it had, if any.</p>`);
+    const below = href('keys', placeOf('prefix', key, this.revision));
+    const ways = html`<p>See its <a href=${history}>history</a>, or the <a href=${below}>keys that begin with it</a>.</p>`;
+    return empty('key', title, ways);
   }
 
   async #edited() {
