@@ -1,6 +1,6 @@
 import { html, nothing } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
-import { Element } from '../../lib/element.js';
+import { Element, pause } from '../../lib/element.js';
 import { count, duration } from '../../lib/format.js';
 import { card, empty, failure, loading, notice, stat, table } from '../../ui/parts.js';
 import { keyLink } from '../keys/names.js';
@@ -44,8 +44,11 @@ class LeaseLists extends Element {
   }
 
   firstUpdated() {
-    this.poll(1500, async () => {
+    this.poll(1000, async () => {
+      const began = performance.now();
       if (!this.#reading.busy) await this.#load();
+      // The lists scan all leased keys. With very many, they must not occupy a reader of the member.
+      await pause(Math.min(4 * (performance.now() - began), 10_000), this.signal);
     });
   }
 
