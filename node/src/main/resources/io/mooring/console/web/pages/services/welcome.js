@@ -12,7 +12,8 @@ export function welcome() {
   const user = session.authEnabled ? ' --user NAME' : '';
   const shell = `etcdctl --endpoints ${location.origin}${user} \\
   put /services/pay/10.0.0.7:9000 \\
-  '{"name":"pay","endpoints":["grpc://10.0.0.7:9000"]}'`;
+  '{"name":"pay", "Addr":"10.0.0.7:9000",
+    "endpoints":["grpc://10.0.0.7:9000"]}'`;
   return html`
     ${empty(
       'services',
@@ -20,7 +21,7 @@ export function welcome() {
       html`An instance appears here as soon as it registers.
       ${session.root ? nothing : 'You see only those whose keys you may read.'}`,
     )}
-    <div class="grid">
+    <div class="grid welcome">
       ${card(
         { title: 'Try it from a shell', hint: 'Without a lease it stays until you delete it', actions: copyButton(shell, 'Copy the command') },
         html`<pre class="code" tabindex="0">${shell}</pre>`,
