@@ -4,11 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.client.Endpoint;
 import io.netty.util.NetUtil;
-import java.io.IOException;
 
 /**
  * Instances as the Java client registers them, in services of the same size. Instance i belongs to
@@ -56,14 +52,16 @@ public record Instances(int count) {
         .build();
   }
 
-  /** Registers all instances. */
-  public void register(Connector connector, Endpoint server) throws IOException {
-    for (int first = 0; first < count; first += PER_TXN) {
-      TxnRequest.Builder txn = TxnRequest.newBuilder();
-      for (int i = first; i < Math.min(count, first + PER_TXN); i++) {
-        txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i, address(i))));
-      }
-      connector.call(server, "/etcdserverpb.KV/Txn", txn.build(), TxnResponse.parser());
+  /** Returns the number of transactions that register all instances. */
+  int txnCount() {
+    return (count - 1) / PER_TXN + 1;
+  }
+
+  TxnRequest txn(int number) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = number * PER_TXN; i < Math.min(count, (number + 1) * PER_TXN); i++) {
+      txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i, address(i))));
     }
+    return txn.build();
   }
 }

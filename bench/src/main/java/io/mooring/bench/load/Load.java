@@ -99,6 +99,21 @@ public final class Load implements AutoCloseable {
   }
 
   /**
+   * Puts the keys of instances.
+   *
+   * @throws IOException names the first request that failed
+   */
+  public void register(Instances instances) throws IOException {
+    Bulk keys =
+        new Bulk(
+            "/etcdserverpb.KV/Txn",
+            instances.txnCount(),
+            LOADING_TXNS,
+            (out, number) -> out.writeBytes(instances.txn(number).toByteArray()));
+    await(keys.start(), LOADING_SECONDS);
+  }
+
+  /**
    * Deletes the keys and leases of the benchmark; for servers that others use.
    *
    * @param clients how many clients had leases
