@@ -54,11 +54,16 @@ final class RecordSet {
    * clients take the first address, so that is drawn by weight, and the others evenly.
    */
   int draw(int place, RandomGenerator random) {
-    int from = place == 0 ? placeOf(byWeight(random)) : random.nextInt(place, order.length);
+    int from = place == 0 ? placeOf(byWeight(random)) : place + below(order.length - place, random);
     int record = order[from];
     order[from] = order[place];
     order[place] = record;
     return record;
+  }
+
+  /** Multiplies where {@code nextInt(bound)} divides; the bias is too small to matter here. */
+  private static int below(int bound, RandomGenerator random) {
+    return (int) (Integer.toUnsignedLong(random.nextInt()) * bound >>> 32);
   }
 
   private int byWeight(RandomGenerator random) {
@@ -88,11 +93,19 @@ final class RecordSet {
     return out.add(section, nameOffset, type, data, from, offsets[record + 1] - from);
   }
 
-  /** Answers the question with all records, or as many as fit, in a new order. */
+  /** Answers the question with all of these addresses, or as many as fit, in a new order. */
   void answer(ResponseWriter out, RandomGenerator random) {
-    int place = 0;
-    while (place < size() && write(draw(place, random), Section.ANSWER, Wire.HEADER_BYTES, out)) {
-      place++;
+    if (size() == 0) {
+      return;
+    }
+    int length = offsets[1];
+    int count = Math.min(size(), out.capacityFor(length));
+    for (int place = 0; place < count; place++) {
+      draw(place, random);
+    }
+    out.answer(type, data, length, order, count);
+    if (count < size()) {
+      out.truncate();
     }
   }
 }

@@ -1,6 +1,9 @@
 package io.mooring.net.dns;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * Writes one response after another into the same buffer: {@link #begin}, the records in the order
@@ -27,6 +30,11 @@ final class ResponseWriter {
 
   private static final int OPT_BYTES = 11;
   private static final int FLAGS_OFFSET = 2;
+
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+  private static final VarHandle INT =
+      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
   private final ByteBuffer out = ByteBuffer.allocate(Wire.MAX_TCP_BYTES);
   private final int ttlSeconds;
@@ -75,7 +83,7 @@ final class ResponseWriter {
     }
     out.putInt((Wire.POINTER | nameOffset) << 16 | type).putShort((short) Wire.CLASS_IN);
     out.putInt(ttlSeconds).putShort((short) length).put(data, from, length);
-    count(section);
+    count(section, 1);
     return true;
   }
 
@@ -84,8 +92,40 @@ final class ResponseWriter {
     add(section, nameOffset, type, data, 0, data.length);
   }
 
-  private void count(Section section) {
-    out.putShort(section.countOffset, (short) (out.getShort(section.countOffset) + 1));
+  /** Returns how many more records fit, if each has so many bytes of data. */
+  int capacityFor(int length) {
+    return (capacity - out.position()) / (RECORD_BYTES + length);
+  }
+
+  /**
+   * Answers the question with addresses, which must fit. Most of a typical response is written
+   * here, so it takes a few wide stores for each record.
+   *
+   * @param addresses one after another, each of {@code length} bytes
+   * @param order begins with the numbers of those to write
+   */
+  void answer(int type, byte[] addresses, int length, int[] order, int count) {
+    long nameTypeClass =
+        (long) (Wire.POINTER | Wire.HEADER_BYTES) << 48 | (long) type << 32 | Wire.CLASS_IN << 16;
+    long head = nameTypeClass | ttlSeconds >>> 16;
+    int tail = ttlSeconds << 16 | length;
+    byte[] bytes = out.array();
+    int at = out.position();
+    for (int i = 0; i < count; i++, at += RECORD_BYTES + length) {
+      LONG.set(bytes, at, head);
+      INT.set(bytes, at + Long.BYTES, tail);
+      if (length == Integer.BYTES) {
+        INT.set(bytes, at + RECORD_BYTES, (int) INT.get(addresses, order[i] * length));
+      } else {
+        System.arraycopy(addresses, order[i] * length, bytes, at + RECORD_BYTES, length);
+      }
+    }
+    out.position(at);
+    count(Section.ANSWER, count);
+  }
+
+  private void count(Section section, int records) {
+    out.putShort(section.countOffset, (short) (out.getShort(section.countOffset) + records));
   }
 
   /** Tells the client to ask again over TCP. */
@@ -114,7 +154,7 @@ final class ResponseWriter {
       out.put((byte) 0).putShort((short) Wire.OPT).putShort((short) maxUdpBytes);
       out.putInt((rcode.number >> 4) << 24 | (query.ednsFlags & Wire.DNSSEC_OK));
       out.putShort((short) 0);
-      count(Section.ADDITIONAL);
+      count(Section.ADDITIONAL, 1);
     }
     return out.flip();
   }

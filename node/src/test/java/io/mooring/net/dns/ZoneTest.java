@@ -191,6 +191,8 @@ class ZoneTest {
   void theDomainHasItsOwnRecords() {
     DnsFixture other = new DnsFixture(DnsFixture.settings(0, 0, "dc1.example"), 1 << 20);
     other.register("pay", "a", 1, "grpc://10.0.0.1:1");
+    assertThat(other.ask("pay.service.dc1.example.", A).getSection(Section.ANSWER).get(0).getTTL())
+        .isEqualTo(7);
     assertThat(other.answers("dc1.example.", Type.SOA))
         .containsExactly("ns.dc1.example. hostmaster.dc1.example. 1 3600 600 86400 7");
     assertThat(other.answers("dc1.example.", Type.NS)).containsExactly("ns.dc1.example.");
