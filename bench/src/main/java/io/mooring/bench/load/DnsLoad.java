@@ -22,6 +22,10 @@ public final class DnsLoad implements AutoCloseable {
   public static final int WINDOW = 32;
 
   private static final int TIMEOUT_MS = 1_000;
+
+  /** A server pays for waking a client on its own machine, and not for one across a network. */
+  private static final long SPIN_NS = 500_000;
+
   private static final int HEADER_BYTES = 12;
   private static final int ADDRESS_RECORD_BYTES = 16;
 
@@ -138,8 +142,9 @@ public final class DnsLoad implements AutoCloseable {
 
   /** Returns false if nothing arrives in time. */
   private boolean receive() throws IOException {
+    long sleepAtNs = System.nanoTime() + SPIN_NS;
     while (channel.read(response.clear()) == 0) {
-      if (selector.select(key -> {}, TIMEOUT_MS) == 0) {
+      if (System.nanoTime() - sleepAtNs > 0 && selector.select(key -> {}, TIMEOUT_MS) == 0) {
         return false;
       }
     }
