@@ -19,7 +19,10 @@ public final class KeyRangeSet {
   /** Ends of the disjoint ranges, exclusive; null for a range without an end. */
   private final @Nullable ByteBuffer[] tos;
 
-  private KeyRangeSet(ByteBuffer[] froms, @Nullable ByteBuffer[] tos) {
+  private final List<KeyRange> ranges;
+
+  private KeyRangeSet(List<KeyRange> ranges, ByteBuffer[] froms, @Nullable ByteBuffer[] tos) {
+    this.ranges = ranges;
     this.froms = froms;
     this.tos = tos;
   }
@@ -34,7 +37,7 @@ public final class KeyRangeSet {
       byte[] to = disjoint.get(i).to();
       tos[i] = to == null ? null : ByteBuffer.wrap(to);
     }
-    return new KeyRangeSet(froms, tos);
+    return new KeyRangeSet(disjoint, froms, tos);
   }
 
   /** Returns the same union as ascending ranges that do not touch, none of them a single key. */
@@ -67,12 +70,7 @@ public final class KeyRangeSet {
 
   /** Returns the union as {@link #disjoint} does. */
   public List<KeyRange> ranges() {
-    List<KeyRange> ranges = new ArrayList<>(froms.length);
-    for (int i = 0; i < froms.length; i++) {
-      ByteBuffer to = tos[i];
-      ranges.add(new KeyRange(froms[i].array(), to == null ? null : to.array(), false));
-    }
-    return ranges;
+    return List.copyOf(ranges);
   }
 
   /** Returns whether a range contains the key. The buffer's position does not change. */
