@@ -63,7 +63,7 @@ final class RecordSet {
 
   /** Multiplies where {@code nextInt(bound)} divides; the bias is too small to matter here. */
   private static int below(int bound, RandomGenerator random) {
-    return (int) (Integer.toUnsignedLong(random.nextInt()) * bound >>> 32);
+    return (int) ((Integer.toUnsignedLong(random.nextInt()) * bound) >>> 32);
   }
 
   private int byWeight(RandomGenerator random) {
