@@ -65,9 +65,11 @@ final class Browser implements AutoCloseable {
     ChromeOptions options =
         new ChromeOptions()
             .setBinary(programs.chromium().toFile())
-            // The sandbox does not start as root, and the browser sees only our own pages.
-            .addArguments(
-                "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage");
+            .addArguments("--headless=new", "--disable-gpu", "--disable-dev-shm-usage")
+            .addArguments("--disable-background-networking", "--disable-component-update");
+    if ("root".equals(System.getProperty("user.name"))) {
+      options.addArguments("--no-sandbox"); // Chromium's sandbox does not start as root
+    }
     options.setCapability("goog:loggingPrefs", Map.of(LogType.BROWSER, "ALL"));
     driver =
         new ChromeDriver(
