@@ -754,6 +754,7 @@
       <properties>
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
+        <rounds>5</rounds>
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
         <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,LargeDeleteIT</it.test>
       </properties>

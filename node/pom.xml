@@ -14,6 +14,11 @@
   <name>Mooring node</name>
   <description>A member as a library: without a main method, a logging back end or an engine</description>
 
+  <properties>
+    <!-- No other module is built meanwhile, and these tests wait for much of their time. -->
+    <test.forks>3</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>

@@ -192,6 +192,7 @@ class JwtTokensTest {
 
   @Test
   @Covers({"X13", "B58"})
+  @Tag("long")
   void onlyTheConfiguredAlgorithmCounts() throws Exception {
     JwtTokens tokens = hmac();
     String good = sign("HS256", claims());

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ class LeaseTurnTest {
 
   @ParameterizedTest
   @ValueSource(longs = {60, 600}) // the longer ones have checkpoints
+  @Tag("long")
   void noTaskLooksAtManyLeases(long ttlSeconds) {
     LeaseTiming timing = LeaseTiming.of(SECOND);
     LeaseWorld world = new LeaseWorld(1, directory);

@@ -264,6 +264,7 @@ class SnapshotTransferTest {
 
   @Test
   @Covers("B92")
+  @Tag("long")
   void aMemberReceivesOneSnapshotAtATime() throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, "memory");

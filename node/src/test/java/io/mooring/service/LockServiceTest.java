@@ -40,6 +40,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -269,6 +270,7 @@ class LockServiceTest {
   }
 
   @Test
+  @Tag("long")
   void theEndOfAHolderWakesOneCall() {
     int calls = 200;
     ByteString held = get(client.lock("a", client.grant())).getKey();

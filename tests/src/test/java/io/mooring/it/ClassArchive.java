@@ -18,6 +18,9 @@ final class ClassArchive {
 
   private static final long LIMIT_SECONDS = 60;
 
+  /** The short form starts too few processes to win back the time that the archive takes. */
+  private static final boolean SHORT_FORM = Integer.getInteger("rounds", 0) == 1;
+
   /** Creates the archive when the first process starts. */
   private static final class Holder {
     static final List<String> FLAGS = make(ServerProcess.jar());
@@ -27,7 +30,7 @@ final class ClassArchive {
 
   /** Returns the JVM flags that use the archive, or none if the archive cannot be made. */
   static List<String> flags() {
-    return Holder.FLAGS;
+    return SHORT_FORM ? List.of() : Holder.FLAGS;
   }
 
   private static List<String> make(Path jar) {

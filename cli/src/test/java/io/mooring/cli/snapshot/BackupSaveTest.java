@@ -30,6 +30,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,6 +124,7 @@ class BackupSaveTest {
 
   /** Each of them writes a whole file, and the last one gets the name. */
   @Test
+  @Tag("long")
   void twoCommandsMaySaveToTheSameFile() throws Exception {
     CompletableFuture<Void> first = save(Duration.ofMinutes(2));
     Snapshot slow = snapshots.poll(20, TimeUnit.SECONDS);

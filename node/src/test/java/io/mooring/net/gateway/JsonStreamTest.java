@@ -40,6 +40,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Streams and large replies, with services that answer as each test needs it. */
@@ -214,6 +215,7 @@ class JsonStreamTest {
 
   /** The service sees that the client does not read, and later goes on. Nothing is lost. */
   @Test
+  @Tag("long")
   void aSlowReaderSlowsTheServiceDown() throws Exception {
     HttpURLConnection connection =
         (HttpURLConnection)

@@ -91,8 +91,9 @@ class LeaderChangeTest {
 
   @Test
   @Covers("R23")
+  @Tag("long")
   void noWriteWaitsForATimeoutDuringTransfers() {
-    for (int i = 0; i < Volume.of(2, 30); i++) {
+    for (int i = 0; i < 30; i++) {
       Member to = follower();
       Future<Void> transferred = transfer(leader(), to);
       world.await("the transfer", ELECTION_TIMEOUT_NS, transferred::succeeded);
