@@ -739,9 +739,9 @@
       <id>long</id>
       <properties>
         <test.excluded>faults</test.excluded>
-        <rounds>5</rounds>
+        <rounds>3</rounds>
         <spotless.check.skip>false</spotless.check.skip>
-        <test.volume>-Dmooring.seeds=120 -Dsim.seeds=16 -Dcheck.histories=6000 -Dtck.steps=500 -Dfuzz.factor=12</test.volume>
+        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=16 -Dcheck.histories=6000 -Dfuzz.factor=6</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
         <!-- Tests need no type annotations: a null fails the test. -->

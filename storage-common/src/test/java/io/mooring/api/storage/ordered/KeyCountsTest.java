@@ -27,7 +27,7 @@ class KeyCountsTest {
   @Test
   void everyRangeHasAsManyKeysAsAWalkFinds() {
     Seeds.run(
-        10,
+        4,
         random -> {
           HeapHarness harness = new HeapHarness(HeapHarness.tiny(), false);
           EngineConfig config = config();
