@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +29,9 @@ public final class TemporaryDirectory implements AutoCloseable {
 
   /** A younger directory without LOCK is still being created by another process. */
   private static final Duration CREATION = Duration.ofMinutes(1);
+
+  /** The names that this process holds. Closing any channel of a LOCK would release its lock. */
+  private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
   private final Path path;
   private final FileChannel lock;
@@ -47,6 +52,7 @@ public final class TemporaryDirectory implements AutoCloseable {
    */
   public static TemporaryDirectory create(Path parent, String prefix) throws IOException {
     Path path = Files.createTempDirectory(parent.toAbsolutePath(), prefix);
+    HELD.add(path.getFileName());
     Path unlocked = path.resolve(LOCK + ".new");
     FileChannel lock =
         FileChannel.open(unlocked, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -73,6 +79,7 @@ public final class TemporaryDirectory implements AutoCloseable {
   public void close() throws IOException {
     delete(path);
     lock.close();
+    HELD.remove(path.getFileName());
   }
 
   /** Directories that cannot be deleted are left to a later start; this one goes on. */
@@ -80,7 +87,7 @@ public final class TemporaryDirectory implements AutoCloseable {
     try (DirectoryStream<Path> found =
         Files.newDirectoryStream(own.resolveSibling("."), prefix + "*")) {
       for (Path other : found) {
-        if (!other.getFileName().equals(own.getFileName())
+        if (!HELD.contains(other.getFileName())
             && Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
             && Files.getOwner(other).equals(Files.getOwner(own))
             && isLeftBehind(other)) {

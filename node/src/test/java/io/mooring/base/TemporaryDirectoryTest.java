@@ -1,6 +1,7 @@
 package io.mooring.base;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,18 @@ class TemporaryDirectoryTest {
     Files.createFile(left.resolve("LOCK"));
     Files.writeString(left.resolve("native.so"), "code");
     return left;
+  }
+
+  /** Without the lock, another process would delete the directory. */
+  @Test
+  void aSecondDirectoryLeavesTheFirstLocked() throws IOException {
+    Path locks = Path.of("/proc/locks");
+    assumeTrue(Files.isReadable(locks), "SKIPPED no /proc/locks");
+    try (TemporaryDirectory first = TemporaryDirectory.create(PREFIX)) {
+      TemporaryDirectory.create(PREFIX).close();
+      Object inode = Files.getAttribute(first.path().resolve("LOCK"), "unix:ino");
+      assertThat(Files.readString(locks)).contains(":" + inode + " ");
+    }
   }
 
   @Test
