@@ -85,7 +85,6 @@ class TransferIT {
 
   /** The rate makes a transfer last for some seconds. */
   @Test
-  @Tag("faults")
   @Covers("F12")
   void theNextLeaderSendsASnapshotWhenTheFirstSenderIsCutOff() {
     List<Program> programs = Program.mixed(NO_HELD_LOG, "--snapshot-send-rate-bytes=1048576");
