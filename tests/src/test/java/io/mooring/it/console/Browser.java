@@ -41,7 +41,7 @@ final class Browser implements AutoCloseable {
 
   private static final String RUN_AXE =
       """
-      document.getAnimations().filter(a => a instanceof CSSTransition).forEach(a => a.finish());
+      document.getAnimations().forEach(a => a.cancel());
       const runOnly = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
       // To preload style sheets, axe would copy them into the page, against the CSP.
       const {violations} = await axe.run({runOnly, preload: false});
@@ -169,8 +169,10 @@ final class Browser implements AutoCloseable {
       driver.executeCdpCommand("Runtime.evaluate", Map.of("expression", axe()));
     }
     try {
+      // An animation that runs while the theme changes would mix the colors of both.
+      prefer("light", "reduce");
       assertThat((List<?>) script(RUN_AXE)).as("light, on a desktop").isEmpty();
-      prefer("dark");
+      prefer("dark", "reduce");
       resize(PHONE);
       await("the page fits a phone")
           .until(
@@ -178,7 +180,7 @@ final class Browser implements AutoCloseable {
                   script("return document.documentElement.scrollWidth <= innerWidth").equals(true));
       assertThat((List<?>) script(RUN_AXE)).as("dark, on a phone").isEmpty();
     } finally {
-      prefer("light");
+      prefer("light", "no-preference");
       resize(DESKTOP);
     }
   }
@@ -223,10 +225,14 @@ final class Browser implements AutoCloseable {
         Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", false));
   }
 
-  private void prefer(String theme) {
+  private void prefer(String theme, String motion) {
     driver.executeCdpCommand(
         "Emulation.setEmulatedMedia",
-        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", theme))));
+        Map.of(
+            "features",
+            List.of(
+                Map.of("name", "prefers-color-scheme", "value", theme),
+                Map.of("name", "prefers-reduced-motion", "value", motion))));
   }
 
   private static String axe() {
