@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.LoadOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class BenchOptions {
   static final int CATALOGUE_INSTANCES = 100_000;
 
   /** Loads that kill servers or compact their whole history. */
-  private static final Set<String> DESTRUCTIVE = Set.of("cold", "failover", "purge");
+  private static final Set<String> DESTRUCTIVE = Set.of("cold", "failover", "fill", "purge");
 
   /** Options that may have several values, one of them at a time, for a growth curve. */
   private static final List<String> GROWING =
@@ -121,7 +122,7 @@ final class BenchOptions {
     }
     if (has("endpoints") && (has("leases") || workloads.stream().anyMatch(DESTRUCTIVE::contains))) {
       throw new IllegalArgumentException(
-          "cold, failover, purge and --leases need servers that the benchmark starts, not"
+          "fill, cold, failover, purge and --leases need servers that the benchmark starts, not"
               + " --endpoints");
     }
     if (workloads.contains("failover") && members() < 3) {
@@ -160,6 +161,7 @@ final class BenchOptions {
     members();
     space();
     versions();
+    order();
     behind();
     clients();
     rate();
@@ -282,6 +284,10 @@ final class BenchOptions {
 
   int versions() {
     return number("versions", 1, 1, 100_000);
+  }
+
+  LoadOrder order() {
+    return LoadOrder.named(value("order", LoadOrder.SCATTERED.toString()));
   }
 
   int leases() {

@@ -56,6 +56,9 @@ public final class Benchmark {
   private final Path dataDirectory;
   private final Map<String, Report.TargetFacts> targets = new LinkedHashMap<>();
 
+  /** Why targets lack results. */
+  private final List<String> lost = new ArrayList<>();
+
   private Benchmark(BenchOptions options, String commandLine, Program program, PrintStream out) {
     this.options = options;
     this.commandLine = commandLine;
@@ -114,25 +117,38 @@ public final class Benchmark {
   }
 
   private static double secondsOfTarget(BenchOptions options) {
-    double loaded = (double) options.keys() * options.versions() + options.leases();
-    double each = START_SECONDS + loaded / LOADED_KEYS_PER_SECOND;
-    for (String workload : options.workloads()) {
-      each +=
-          switch (workload) {
-            case "size" -> SizeBench.SETTLE_MS / 1_000.0;
-            case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
-            case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
-            case "catalogue" -> 2 * START_SECONDS + CatalogueBench.seconds(options);
-            case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
-            case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
-            case "purge" ->
-                options.warmUpSeconds()
-                    + options.rounds()
-                        * (3 * options.seconds() + 2 * loaded / LOADED_KEYS_PER_SECOND);
-            default -> options.warmUpSeconds() + 2.0 * options.rounds() * options.seconds();
-          };
-    }
-    return each;
+    return options.workloads().stream().mapToDouble(name -> secondsOf(name, options)).sum()
+        + secondsOfStart(options);
+  }
+
+  private static double secondsOfStart(BenchOptions options) {
+    return START_SECONDS + (fillsFirst(options) ? 0 : secondsOfFill(options));
+  }
+
+  private static double secondsOfFill(BenchOptions options) {
+    return ((double) options.keys() * options.versions() + options.leases())
+        / LOADED_KEYS_PER_SECOND;
+  }
+
+  /** Whether the first load puts the keys, so that they need not be loaded before. */
+  private static boolean fillsFirst(BenchOptions options) {
+    return options.workloads().get(0).equals("fill");
+  }
+
+  private static double secondsOf(String workload, BenchOptions options) {
+    return switch (workload) {
+      case "fill" -> options.rounds() * (START_SECONDS + secondsOfFill(options));
+      case "size" -> SizeBench.SETTLE_MS / 1_000.0;
+      case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
+      case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
+      case "catalogue" -> 2 * START_SECONDS + CatalogueBench.seconds(options);
+      case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
+      case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
+      case "purge" ->
+          options.warmUpSeconds()
+              + options.rounds() * (3 * options.seconds() + 2 * secondsOfFill(options));
+      default -> options.warmUpSeconds() + 2.0 * options.rounds() * options.seconds();
+    };
   }
 
   /** One set of servers with its loads. A growth curve has several. */
@@ -178,6 +194,7 @@ public final class Benchmark {
   }
 
   private Report measure(List<Step> steps, Connector connector) throws IOException {
+    progress.part(CEILING_SECONDS, 1);
     progress.step("load generator alone");
     BenchOptions first = steps.get(0).options();
     Ceiling ceiling =
@@ -188,7 +205,7 @@ public final class Benchmark {
       results.add(measureStep(step, connector));
     }
     List<Growth> growth = growth(results);
-    List<String> warnings = new ArrayList<>();
+    List<String> warnings = new ArrayList<>(lost);
     if (isMemory(dataDirectory)) {
       warnings.add(
           "The data was in memory (%s), where syncing costs nothing. Name a disk with --data-dir."
@@ -211,22 +228,38 @@ public final class Benchmark {
     List<Subject> subjects = new ArrayList<>();
     List<Section> sections = new ArrayList<>();
     try {
-      for (Workload workload : step.workloads()) {
-        if (subjects.isEmpty()) {
+      for (int i = 0; i < step.workloads().size(); i++) {
+        Workload workload = step.workloads().get(i);
+        double seconds = secondsOf(step.options().workloads().get(i), step.options());
+        // Each target has a start or a warm-up, and its rounds.
+        progress.part(
+            targetCount() * (seconds + (i == 0 ? secondsOfStart(step.options()) : 0)),
+            targetCount() * (step.options().rounds() + (i == 0 ? 2 : 1)));
+        if (i == 0) {
           // A target warms up right behind its start, so that its first seconds are seen.
           startAll(connector, subjects, step);
         } else {
           for (Subject subject : subjects) {
-            workload.warmUp(subject);
+            Turns.take(subject, subjects, workload::warmUp);
           }
         }
         sections.add(workload.measure(subjects));
+      }
+      for (Subject subject : subjects) {
+        @Nullable IOException failure = subject.failure();
+        if (failure != null) {
+          noteLost(subject.target.name(), failure);
+        }
       }
     } finally {
       subjects.forEach(Subject::close);
     }
     interruption.clear();
     return sections;
+  }
+
+  private void noteLost(String target, IOException cause) {
+    lost.add("%s failed, and lacks results from then on: %s".formatted(target, cause.getMessage()));
   }
 
   /** Sorts the results of all steps by their workloads; empty if no option has several values. */
@@ -250,21 +283,39 @@ public final class Benchmark {
   }
 
   private void startAll(Connector connector, List<Subject> subjects, Step step) throws IOException {
+    Map<String, Starter> starters = new LinkedHashMap<>();
     for (String engine : options.engines()) {
       List<String> command = new ArrayList<>(program.command());
       command.addAll(List.of("--storage-engine", engine));
       options.engineOptions().forEach(option -> command.add("--engine-option=" + option));
-      start(start(engine, command, step), connector, subjects, step);
+      starters.put(engine, () -> start(engine, command, step));
     }
     @Nullable String etcd = options.against();
     if (etcd != null) {
       // Mooring has no quota; etcd would refuse writes at 2 GiB.
       List<String> command = List.of(etcd, "--quota-backend-bytes", Long.toString(1L << 36));
-      start(start("etcd", command, step), connector, subjects, step);
+      starters.put("etcd", () -> start("etcd", command, step));
     }
     if (!options.endpoints().isEmpty()) {
-      start(running(connector, step), connector, subjects, step);
+      starters.put("server", () -> running(connector, step));
     }
+    @Nullable IOException firstFailure = null;
+    for (Map.Entry<String, Starter> starter : starters.entrySet()) {
+      try {
+        start(starter.getValue().start(), connector, subjects, step);
+      } catch (IOException e) {
+        firstFailure = firstFailure == null ? e : firstFailure;
+        noteLost(starter.getKey(), e);
+      }
+    }
+    if (subjects.isEmpty() && firstFailure != null) {
+      throw firstFailure;
+    }
+  }
+
+  @FunctionalInterface
+  private interface Starter {
+    Target start() throws IOException;
   }
 
   private Target start(String name, List<String> command, Step step) throws IOException {
@@ -315,10 +366,18 @@ public final class Benchmark {
       target.close();
       throw e;
     }
-    Subject.awaitRest(subjects);
+    try {
+      if (!fillsFirst(step.options())) {
+        subject.fill();
+      }
+      Subject.awaitRest(subjects);
+      step.workloads().get(0).warmUp(subject);
+    } catch (IOException e) {
+      subject.close();
+      throw e;
+    }
     subjects.add(subject);
     targets.putIfAbsent(target.name(), facts(subject));
-    step.workloads().get(0).warmUp(subject);
   }
 
   private Path page(Report report) {

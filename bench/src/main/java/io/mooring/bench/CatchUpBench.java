@@ -53,22 +53,24 @@ final class CatchUpBench implements Workload {
 
   @Override
   public Section measure(List<Subject> subjects) throws IOException {
-    for (int round = 1; round <= options.rounds(); round++) {
-      for (Subject subject : subjects) {
-        String target = subject.target.name();
-        progress.step("catch-up %d of %d, %s".formatted(round, options.rounds(), target));
-        Subject.awaitRest(subjects);
-        double without = putRate(subject);
-        alone.add(target, without);
-        Subject.awaitRest(subjects); // or the second phase would pay for the first one's writes
-        try (HistoryWatch watch = watch(subject)) {
-          double with = putRate(subject);
-          disturbed.add(target, with);
-          kept.add(target, with / Math.max(1, without));
-          events.add(target, (double) watch.events() / options.seconds());
-        }
-      }
-    }
+    Turns.take(
+        "catch-up",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          String target = subject.target.name();
+          Subject.awaitRest(subjects);
+          double without = putRate(subject);
+          alone.add(target, without);
+          Subject.awaitRest(subjects); // or the second phase would pay for the first one's writes
+          try (HistoryWatch watch = watch(subject)) {
+            double with = putRate(subject);
+            disturbed.add(target, with);
+            kept.add(target, with / Math.max(1, without));
+            events.add(target, (double) watch.events() / options.seconds());
+          }
+        });
     warnings.addAll(warmUp.warnings());
     return new Section(
         "catch-up",

@@ -42,24 +42,26 @@ final class ColdBench implements Workload {
     Metric then = new Metric("After ten seconds", "puts in the next two", Unit.PER_SECOND, true);
     Map<String, List<Double>> curves = new LinkedHashMap<>();
     List<String> warnings = new ArrayList<>();
-    for (int round = 1; round <= options.rounds(); round++) {
-      for (Subject subject : subjects) {
-        LocalServers servers = subject.servers();
-        String target = servers.name();
-        progress.step("cold start %d of %d, %s".formatted(round, options.rounds(), target));
-        Subject.awaitRest(subjects);
-        servers.startEmpty();
-        subject.awaitReturn();
-        Timeline puts = new Timeline(progress);
-        warnings.addAll(subject.failures(subject.put(ROUND_SECONDS, puts)));
-        first.add(target, puts.rate(0, FIRST_SECONDS));
-        start.add(target, puts.rate(0, 2));
-        then.add(target, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
-        curves.put(target, puts.curve(ROUND_SECONDS));
-      }
-    }
+    Turns.take(
+        "cold start",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          LocalServers servers = subject.servers();
+          String target = servers.name();
+          Subject.awaitRest(subjects);
+          servers.startEmpty();
+          subject.awaitReturn();
+          Timeline puts = new Timeline(progress);
+          warnings.addAll(subject.failures(subject.put(ROUND_SECONDS, puts)));
+          first.add(target, puts.rate(0, FIRST_SECONDS));
+          start.add(target, puts.rate(0, 2));
+          then.add(target, puts.rate(FIRST_SECONDS, ROUND_SECONDS));
+          curves.put(target, puts.curve(ROUND_SECONDS));
+        });
     for (Subject subject : subjects) {
-      subject.fill(); // for the loads that follow
+      Turns.take(subject, subjects, Subject::fill); // for the loads that follow
     }
     return new Section(
         "cold",

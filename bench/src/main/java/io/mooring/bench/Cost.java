@@ -31,6 +31,8 @@ final class Cost {
   private final Metric cpu;
   private final Metric memory =
       new Metric("Resident memory", "cached files of the store included", Unit.BYTES, false);
+  private final Metric ownMemory =
+      new Metric("Memory of its own", "the part that no cached file takes", Unit.BYTES, false);
   private final Metric written;
   private final List<Double> otherWork = new ArrayList<>();
   private final List<String> generatorWasLimit = new ArrayList<>();
@@ -73,6 +75,7 @@ final class Cost {
     if (!subject.target.processes().isEmpty()) {
       cpu.add(target, (after.cpuMs() - before.cpuMs()) * 1_000.0 / count);
       memory.add(target, after.residentKib() * 1_024.0);
+      ownMemory.add(target, after.privateKib() * 1_024.0);
       if (writtenBefore >= 0) {
         written.add(target, (double) (disk.writtenBytes() - writtenBefore) / count);
       }
@@ -95,7 +98,8 @@ final class Cost {
    * @param writes whether the load writes so much that the disk matters
    */
   List<Metric> metrics(boolean writes) {
-    List<Metric> all = writes ? List.of(cpu, memory, written) : List.of(cpu, memory);
+    List<Metric> all =
+        writes ? List.of(cpu, memory, ownMemory, written) : List.of(cpu, memory, ownMemory);
     return all.stream().filter(metric -> !metric.targets().isEmpty()).toList();
   }
 

@@ -40,14 +40,15 @@ final class FailoverBench implements Workload {
 
   @Override
   public Section measure(List<Subject> subjects) throws IOException {
-    for (int round = 1; round <= options.rounds(); round++) {
-      for (Subject subject : subjects) {
-        progress.step(
-            "failover %d of %d, %s".formatted(round, options.rounds(), subject.target.name()));
-        Subject.awaitRest(subjects);
-        failOver(subject);
-      }
-    }
+    Turns.take(
+        "failover",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          Subject.awaitRest(subjects);
+          failOver(subject);
+        });
     return new Section(
         "failover",
         ("The leader is killed after %d s of puts from %,d clients.%s The new leader has one"

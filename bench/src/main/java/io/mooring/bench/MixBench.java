@@ -65,29 +65,32 @@ final class MixBench implements Workload {
     String pace = "at " + Unit.PER_SECOND.format(rate) + " for all";
     Metric median = new Metric("Median latency", pace, Unit.MICROSECONDS, false);
     Metric slowest = new Metric("99th percentile", pace, Unit.MICROSECONDS, false);
-    for (int round = 0; round < options.rounds(); round++) {
-      for (int i = 0; i < subjects.size(); i++) {
-        // Another target begins each round, so that none always runs behind the same one.
-        Subject subject = subjects.get((i + round) % subjects.size());
-        String target = subject.target.name();
-        progress.step("round %d of %d, %s".formatted(round + 1, options.rounds(), target));
-        Subject.awaitRest(subjects);
-        subject.followLeader();
-        cost.measure(subject, subjects, () -> fullLoad(subject));
-        Recorder recorder = run(subject, rate);
-        Histogram latencies = recorder.allLatencies();
-        median.add(target, latencies.getValueAtPercentile(50));
-        slowest.add(target, latencies.getValueAtPercentile(99));
-        if (recorder.unsentCalls() > MOST_UNSENT * rate * options.seconds()) {
-          warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(rate) + ".");
-        }
-        addDetails(target, recorder);
-        if (subject.followLeader()) {
-          warnings.add(target + " changed its leader under load, so some requests went elsewhere.");
-        }
-      }
-    }
-    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest));
+    Metric tail = new Metric("99.9th percentile", pace, Unit.MICROSECONDS, false);
+    Turns.take(
+        "round",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          String target = subject.target.name();
+          Subject.awaitRest(subjects);
+          subject.followLeader();
+          cost.measure(subject, subjects, () -> fullLoad(subject));
+          Recorder recorder = run(subject, rate);
+          Histogram latencies = recorder.allLatencies();
+          median.add(target, latencies.getValueAtPercentile(50));
+          slowest.add(target, latencies.getValueAtPercentile(99));
+          tail.add(target, (double) latencies.getValueAtPercentile(99.9));
+          if (recorder.unsentCalls() > MOST_UNSENT * rate * options.seconds()) {
+            warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(rate) + ".");
+          }
+          addDetails(target, recorder);
+          if (subject.followLeader()) {
+            warnings.add(
+                target + " changed its leader under load, so some requests went elsewhere.");
+          }
+        });
+    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest, tail));
     metrics.addAll(cost.metrics(mix.writes()));
     return new Section(
         name, describe(), metrics, details, warmUp.curves(), WarmUp.STEP_MS, conclusions());

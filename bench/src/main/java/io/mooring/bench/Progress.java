@@ -14,10 +14,15 @@ final class Progress {
 
   private final PrintStream out;
   private final boolean terminal;
-  private final long startNs = System.nanoTime();
   private final double expectedSeconds;
   private volatile boolean ended;
   private String step = "";
+
+  // In expected seconds, which only weigh the steps against each other.
+  private double done;
+  private double stepWeight;
+  private double runningWeight;
+  private double partEnd;
 
   Progress(PrintStream out, double expectedSeconds) {
     this.out = out;
@@ -35,8 +40,18 @@ final class Progress {
     }
   }
 
-  /** Starts a step. */
+  /** Starts a part of the run, which is expected to have so many steps of equal length. */
+  void part(double seconds, int steps) {
+    done = partEnd;
+    partEnd += seconds;
+    stepWeight = seconds / steps;
+    runningWeight = 0;
+  }
+
+  /** Starts a step, and counts the one before as done. */
   void step(String text) {
+    done = Math.min(partEnd, done + runningWeight);
+    runningWeight = stepWeight;
     step = text;
     if (ended) {
       return;
@@ -59,8 +74,7 @@ final class Progress {
   }
 
   private String percent() {
-    double seconds = (System.nanoTime() - startNs) / 1e9;
-    return "%3d %%  ".formatted(Math.round(Math.min(99, 100 * seconds / expectedSeconds)));
+    return "%3d %%  ".formatted(Math.round(Math.min(99, 100 * done / expectedSeconds)));
   }
 
   /** Removes the changing line; nothing more is shown. */

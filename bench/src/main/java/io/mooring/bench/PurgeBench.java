@@ -63,22 +63,24 @@ final class PurgeBench implements Workload {
 
   @Override
   public Section measure(List<Subject> subjects) throws IOException {
-    for (int round = 1; round <= options.rounds(); round++) {
-      for (Subject subject : subjects) {
-        String target = subject.target.name();
-        progress.step("purge %d of %d, %s".formatted(round, options.rounds(), target));
-        Subject.awaitRest(subjects);
-        Recorder puts = put(subject, options.seconds(), Load.Progress.NONE);
-        alone.add(target, (double) puts.allLatencies().getMaxValue());
-        putBeside(subject, delete, "DeleteRange", KeySpace.deleteAll());
-        Endpoint member = subject.recipients().get(0);
-        long revision = Recipients.status(member, connector).getHeader().getRevision();
-        CompactionRequest physical =
-            CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
-        putBeside(subject, compaction, "Compact", physical);
-        subject.fill();
-      }
-    }
+    Turns.take(
+        "purge",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          String target = subject.target.name();
+          Subject.awaitRest(subjects);
+          Recorder puts = put(subject, options.seconds(), Load.Progress.NONE);
+          alone.add(target, (double) puts.allLatencies().getMaxValue());
+          putBeside(subject, delete, "DeleteRange", KeySpace.deleteAll());
+          Endpoint member = subject.recipients().get(0);
+          long revision = Recipients.status(member, connector).getHeader().getRevision();
+          CompactionRequest physical =
+              CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+          putBeside(subject, compaction, "Compact", physical);
+          subject.fill();
+        });
     return new Section(
         "purge",
         ("One request deletes %,d keys with values of %,d bytes, and another compacts the store."

@@ -75,13 +75,7 @@ final class RegistryBench implements Workload {
 
   @Override
   public Section measure(List<Subject> subjects) throws IOException {
-    for (int round = 0; round < options.rounds(); round++) {
-      for (Subject subject : subjects) {
-        progress.step(
-            "registry %d of %d, %s".formatted(round + 1, options.rounds(), subject.target.name()));
-        day(subject);
-      }
-    }
+    Turns.take("registry", options.rounds(), subjects, progress, this::day);
     List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
     Stream.of(late, cpu).filter(metric -> !metric.targets().isEmpty()).forEach(metrics::add);
     return new Section(

@@ -36,21 +36,22 @@ final class RestartBench implements Workload {
             false);
     Metric rested =
         new Metric("The same at rest", "killed again some seconds later", Unit.MICROSECONDS, false);
-    for (int round = 0; round < options.rounds(); round++) {
-      for (Subject subject : subjects) {
-        Target target = subject.target;
-        if (target instanceof LocalServers) {
-          progress.step(
-              "restart %d of %d, %s".formatted(round + 1, options.rounds(), target.name()));
-          subject.put(options.seconds(), Load.Progress.NONE);
-          killed.add(target.name(), restart(subject) / 1_000.0);
-          Subject.pause(SizeBench.SETTLE_MS);
-          rested.add(target.name(), restart(subject) / 1_000.0);
-          subject.awaitReturn();
-          Subject.awaitRest(subjects);
-        }
-      }
-    }
+    Turns.take(
+        "restart",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          Target target = subject.target;
+          if (target instanceof LocalServers) {
+            subject.put(options.seconds(), Load.Progress.NONE);
+            killed.add(target.name(), restart(subject) / 1_000.0);
+            Subject.pause(SizeBench.SETTLE_MS);
+            rested.add(target.name(), restart(subject) / 1_000.0);
+            subject.awaitReturn();
+            Subject.awaitRest(subjects);
+          }
+        });
     return new Section(
         "restart",
         ("Every member was killed right behind %d s of puts. The store has %,d keys with values of"

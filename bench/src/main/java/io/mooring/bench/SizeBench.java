@@ -40,7 +40,7 @@ final class SizeBench implements Workload {
     Metric perKey =
         new Metric("Disk for a key", "all files by the number of keys", Unit.BYTES, false);
     for (Subject subject : subjects) {
-      if (subject.target instanceof LocalServers servers) {
+      if (subject.failure() == null && subject.target instanceof LocalServers servers) {
         String name = servers.name();
         ProcessUsage usage = ProcessUsage.of(servers.processes());
         resident.add(name, usage.residentKib() * 1_024.0);

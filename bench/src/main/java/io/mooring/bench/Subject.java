@@ -38,6 +38,8 @@ final class Subject implements AutoCloseable {
   private final BenchOptions options;
   private List<Endpoint> recipients;
   private Load load;
+  private boolean filled;
+  private @Nullable IOException failure;
 
   private Subject(
       Target target, String version, Connector connector, KeySpace space, BenchOptions options)
@@ -52,7 +54,7 @@ final class Subject implements AutoCloseable {
   }
 
   /**
-   * Waits until a target serves, connects the clients and loads the keys.
+   * Waits until a target serves, and connects the clients.
    *
    * @throws IOException when it does not serve within a minute, with the end of its log if it died
    */
@@ -63,14 +65,47 @@ final class Subject implements AutoCloseable {
       connector.logIn(target.endpoints().get(0));
     }
     String version = awaitReady(target, connector, READY_SECONDS);
-    Subject subject = new Subject(target, version, connector, space, options);
-    subject.fill();
-    return subject;
+    return new Subject(target, version, connector, space, options);
   }
 
-  /** Puts the keys with their history, and grants the leases. */
-  void fill() throws IOException {
-    load.prepare(options.versions());
+  /**
+   * Puts the keys with their history, and grants the leases.
+   *
+   * @return the nanoseconds that the keys took
+   */
+  long fill() throws IOException {
+    filled = true;
+    long startNs = System.nanoTime();
+    load.putKeys(options.versions(), options.order());
+    long tookNs = System.nanoTime() - startNs;
+    load.grantLeases();
+    return tookNs;
+  }
+
+  boolean isFilled() {
+    return filled;
+  }
+
+  /** Returns why the target takes no further part in the benchmark, or null. */
+  @Nullable IOException failure() {
+    return failure;
+  }
+
+  /** Ends the target's part in the benchmark. */
+  void failed(IOException cause) {
+    failure = cause;
+  }
+
+  /** Throws if a member that the benchmark has started has ended by itself. */
+  void checkAlive() throws IOException {
+    checkAlive(target);
+  }
+
+  private static void checkAlive(Target target) throws IOException {
+    @Nullable String log = target instanceof LocalServers servers ? servers.failure() : null;
+    if (log != null) {
+      throw new IOException(target.name() + " has ended by itself:\n" + log);
+    }
   }
 
   /** Returns the processes of a target that the benchmark has started. */
@@ -186,12 +221,7 @@ final class Subject implements AutoCloseable {
           throw new IOException(next + ": " + notYet.getMessage(), notYet);
         }
       }
-      if (target instanceof LocalServers servers) {
-        @Nullable String failure = servers.failure();
-        if (failure != null) {
-          throw new IOException(target.name() + " has ended by itself:\n" + failure);
-        }
-      }
+      checkAlive(target);
       if (System.nanoTime() - deadlineNs >= 0) {
         throw new IOException(
             "%s does not serve at %s after %d s".formatted(target.name(), next, seconds));

@@ -63,22 +63,22 @@ final class WatchBench implements Workload {
     Metric slowest =
         new Metric(
             "Slowest 1 % of changes", "until the last watcher has them", Unit.MICROSECONDS, false);
-    for (int round = 0; round < options.rounds(); round++) {
-      for (int i = 0; i < subjects.size(); i++) {
-        // Another target begins each round, so that none always runs behind the same one.
-        Subject subject = subjects.get((i + round) % subjects.size());
-        String target = subject.target.name();
-        progress.step("watch %d of %d, %s".formatted(round + 1, options.rounds(), target));
-        try (FanOut fanOut = open(subject)) {
-          Subject.awaitRest(subjects);
-          cost.measure(subject, subjects, () -> fullLoad(target, fanOut));
-          FanOut.Outcome paced = run(target, fanOut, rate);
-          first.add(target, paced.first().getValueAtPercentile(50));
-          last.add(target, paced.last().getValueAtPercentile(50));
-          slowest.add(target, paced.last().getValueAtPercentile(99));
-        }
-      }
-    }
+    Turns.take(
+        "watch",
+        options.rounds(),
+        subjects,
+        progress,
+        subject -> {
+          String target = subject.target.name();
+          try (FanOut fanOut = open(subject)) {
+            Subject.awaitRest(subjects);
+            cost.measure(subject, subjects, () -> fullLoad(target, fanOut));
+            FanOut.Outcome paced = run(target, fanOut, rate);
+            first.add(target, paced.first().getValueAtPercentile(50));
+            last.add(target, paced.last().getValueAtPercentile(50));
+            slowest.add(target, paced.last().getValueAtPercentile(99));
+          }
+        });
     List<Metric> metrics = new ArrayList<>(List.of(delivered, last, first, slowest));
     metrics.addAll(cost.metrics(false));
     warnings.addAll(warmUp.warnings());

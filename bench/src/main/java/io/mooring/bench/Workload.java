@@ -29,6 +29,7 @@ interface Workload {
     return switch (name) {
       case "restart" -> new RestartBench(options, progress);
       case "cold" -> new ColdBench(options, progress);
+      case "fill" -> new FillBench(options, progress);
       case "failover" -> new FailoverBench(options, progress);
       case "catch-up" -> new CatchUpBench(options, connector, progress);
       case "purge" -> new PurgeBench(options, connector, progress);

@@ -57,6 +57,7 @@ import picocli.CommandLine.Spec;
                       and with --members 3 a killed leader; missed events and late expiries
           catalogue   DNS answers a second, the time from a change to DNS and to the JSON API,
                       and what the catalogue costs in heap and puts; on lmdb, unless --engines
+          fill        new members take all keys, by transactions of 100 puts
           catch-up    puts beside a watcher that lags far behind, and without it
           purge       puts beside a delete of all keys, and beside their compaction
           cold        puts in the first ten seconds of new processes
@@ -143,6 +144,7 @@ final class BenchCommand implements Command {
     add("value-size", "BYTES", "of each value [256]");
     add("versions", "N", "of each key before the measurement: the depth of the history [1]");
     add("leases", "N", "in the store, of which renew picks any [one for each client]");
+    add("order", "ORDER", "in which the keys are loaded: scattered or sorted [scattered]");
     add("behind", "N", "revisions by which the watcher of catch-up lags [500000]");
     add("clients", "N", "simulated clients, each with one request at a time [200]");
     add("watchers", "N", "of watch and registry [1000, 200]");

@@ -26,7 +26,9 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
   static final int KEY_BYTES = PREFIX.length() + DIGITS;
 
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
-  private static final int POOL_BYTES = 64 << 10;
+
+  /** Values in one block of a store must not overlap in the pool, or the block would compress. */
+  private static final int POOL_BYTES = 2 << 20;
 
   /** Creates a key space whose random bytes follow from a fixed seed. */
   public static KeySpace of(int count, int valueBytes, int leases) {

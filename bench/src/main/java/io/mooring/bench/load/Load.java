@@ -73,12 +73,23 @@ public final class Load implements AutoCloseable {
   }
 
   /**
-   * Puts all keys, many in each transaction, and grants all leases.
+   * Puts all keys in a scattered order, and grants all leases.
    *
    * @param versions how often each key is put
    * @throws IOException names the first request that failed
    */
   public void prepare(int versions) throws IOException {
+    putKeys(versions, LoadOrder.SCATTERED);
+    grantLeases();
+  }
+
+  /**
+   * Puts all keys, many in each transaction.
+   *
+   * @param versions how often each key is put
+   * @throws IOException names the first request that failed
+   */
+  public void putKeys(int versions, LoadOrder order) throws IOException {
     int txnKeys = Math.max(1, Math.min(TXN_KEYS, TXN_BYTES / space.valueBytes()));
     for (int i = 0; i < versions; i++) {
       Bulk keys =
@@ -86,9 +97,17 @@ public final class Load implements AutoCloseable {
               "/etcdserverpb.KV/Txn",
               (space.count() - 1) / txnKeys + 1,
               LOADING_TXNS,
-              (out, number) -> Writes.putAll(out, space, number * txnKeys, txnKeys));
+              (out, number) -> Writes.putAll(out, space, order, number * txnKeys, txnKeys));
       await(keys.start(), LOADING_SECONDS);
     }
+  }
+
+  /**
+   * Grants all leases.
+   *
+   * @throws IOException names the first request that failed
+   */
+  public void grantLeases() throws IOException {
     Bulk leases =
         new Bulk(
             "/etcdserverpb.Lease/LeaseGrant",

@@ -22,10 +22,11 @@ final class Writes {
     space.writeValue(out, key, random);
   }
 
-  /** Writes a transaction that puts neighbouring keys, as far as the key space has them. */
-  static void putAll(ByteBuf out, KeySpace space, int firstKey, int count) {
+  /** Writes a transaction that puts the next keys of an order, as far as there are any. */
+  static void putAll(ByteBuf out, KeySpace space, LoadOrder order, int first, int count) {
     int putBytes = Protobuf.fieldSize(KeySpace.KEY_BYTES) + Protobuf.fieldSize(space.valueBytes());
-    for (int key = firstKey; key < Math.min(space.count(), firstKey + count); key++) {
+    for (int position = first; position < Math.min(space.count(), first + count); position++) {
+      int key = order.key(position, space.count());
       Protobuf.writeBytesHeader(out, TxnRequest.SUCCESS_FIELD_NUMBER, Protobuf.fieldSize(putBytes));
       Protobuf.writeBytesHeader(out, RequestOp.REQUEST_PUT_FIELD_NUMBER, putBytes);
       put(out, space, key, key * 0x9E3779B97F4A7C15L);

@@ -98,6 +98,19 @@ class BenchIT {
   }
 
   @Test
+  void fillsNewMembersAndKeepsTheResultsOfOthersWhenATargetFails() {
+    try (ServerProcess bench =
+        bench("fill", "size", "--keys=1000", "--rounds=2", "--against=etcd=/bin/false")) {
+      bench.awaitOutput("fill 2 of 2, memory");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("Keys loaded +[1-9]")
+          .contains("! etcd failed, and lacks results from then on: etcd has ended by itself");
+    }
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
   void measuresTheCatalogue() {
     try (ServerProcess bench =
         bench(
