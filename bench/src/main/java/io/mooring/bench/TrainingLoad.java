@@ -6,6 +6,7 @@ import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Registry;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +18,8 @@ import java.util.List;
 public final class TrainingLoad {
   private static final int CLIENTS = 300;
   private static final int WATCHERS = 50;
+  private static final int INSTANCES = 3_000;
+  private static final int CHANGES_PER_SECOND = 200;
   private static final KeySpace SPACE = KeySpace.of(5_000, 256, CLIENTS);
   private static final String CALLS =
       "put=50,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
@@ -37,11 +40,21 @@ public final class TrainingLoad {
     List<Endpoint> members = Arrays.stream(arguments).skip(1).map(Endpoint::parse).toList();
     try (Connector connector = new Connector(1, Connector.Credentials.NONE);
         Load load = Load.connect(connector, members, SPACE, CLIENTS, 1)) {
+      runRegistry(connector, members);
       load.prepare(1);
       try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
         watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
       }
       load.run(Mix.parse(CALLS, SPACE), 0, (1 - WATCHING) * seconds, Load.Progress.NONE);
     }
+  }
+
+  /** What a registry does in its first seconds, on leader and followers: grant, put, watch. */
+  private static void runRegistry(Connector connector, List<Endpoint> members) {
+    Registry registry = new Registry(connector, members, INSTANCES, WATCHERS);
+    registry.register().join();
+    registry.watch().join();
+    registry.change(CHANGES_PER_SECOND, 1).join();
+    registry.finish().join();
   }
 }
