@@ -93,6 +93,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     if (!alive) {
       keyCount++;
       counts.add(key, 1);
+      engine.filter().add(key);
     }
     add(new Row(written, payload.length, links, deadBefore));
   }
@@ -151,6 +152,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
       throw new IllegalStateException("a key was seeded twice");
     }
     seeds.add(row);
+    engine.filter().add(key);
     lastLookupKey = Row.NO_BYTES;
     keyCount++;
     writtenBytes += row.logicalBytes();
@@ -297,15 +299,29 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   @Override
   @Nullable ByteBuffer storedLatest(byte[] key) {
     StoreView store = view();
+    if (engine.filter().excludes(key)) {
+      return null;
+    }
     long beganNs = System.nanoTime();
     ByteBuffer stored = store.get(Space.LATEST, key);
     engine.batchRead(System.nanoTime() - beganNs);
+    if (stored == null) {
+      engine.filter().missed();
+    }
     return stored;
+  }
+
+  @Override
+  boolean wantsToSee(byte[] key) {
+    return true;
   }
 
   @Override
   void seen(Row row) {
     engine.newest().putMissed(row);
+    if (!row.tombstone()) {
+      cachedNewest = row; // the put that follows needs it again
+    }
   }
 
   @Override

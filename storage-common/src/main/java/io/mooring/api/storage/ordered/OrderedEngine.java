@@ -83,6 +83,7 @@ public final class OrderedEngine implements MvccEngine {
   // The following fields belong to the apply thread.
   private final RecordCodec applyCodec;
   private final NewestCache newest;
+  private final KeyFilter filter;
   private final SlabAllocator slabs;
   private final Trimmer trimmer;
   private @Nullable OrderedBatch batch;
@@ -120,8 +121,9 @@ public final class OrderedEngine implements MvccEngine {
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
-    cache = new RowCache(profile.heapCacheBytes() / 4);
-    newest = new NewestCache(profile.heapCacheBytes() / 4 * 3);
+    cache = new RowCache(profile.heapCacheBytes() / 8);
+    newest = new NewestCache(profile.heapCacheBytes() / 8 * 5);
+    filter = new KeyFilter(profile.heapCacheBytes() / 4, profile.partKeys());
     slabs = recovery.slabs();
     trimmer = new Trimmer(slabs, newest);
     heap = recovery.heap();
@@ -224,6 +226,11 @@ public final class OrderedEngine implements MvccEngine {
       excessBytes = 0;
     } else {
       trim(Math.max(TRIM_ROWS, lastBatchRows * 2));
+    }
+    if (filter.hasWork(heap.state().keyCount())) {
+      try (Snapshot snapshot = snapshot()) {
+        filter.advance(snapshot);
+      }
     }
     OrderedBatch begun = new OrderedBatch(this, heap, writtenBytes, applyCodec);
     batch = begun;
@@ -486,6 +493,7 @@ public final class OrderedEngine implements MvccEngine {
             + writer.overlayBytes()
             + cache.usedBytes()
             + newest.usedBytes()
+            + filter.usedBytes()
             + sizes.cacheBytes(),
         backlog.notDurableCommits(),
         notDurableBytes,
@@ -536,6 +544,11 @@ public final class OrderedEngine implements MvccEngine {
   /** Descriptions of newest versions. Apply thread. */
   NewestCache newest() {
     return newest;
+  }
+
+  /** Tells which keys do not exist. Apply thread. */
+  KeyFilter filter() {
+    return filter;
   }
 
   /** The main revision below which history may be missing in any view that is already open. */

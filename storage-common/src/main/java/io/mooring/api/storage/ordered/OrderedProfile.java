@@ -57,8 +57,8 @@ public record OrderedProfile(
   private static final int PART_KEYS = 512;
 
   /**
-   * For a store whose cost is the number of pages touched, such as LMDB: changes are merged later,
-   * in key order.
+   * For a store that writes neighbouring keys more cheaply than scattered ones, as LMDB and RocksDB
+   * do: changes are merged later, in key order.
    */
   public static OrderedProfile lazy(long heapCacheBytes, long overlayBytes) {
     return new OrderedProfile(
@@ -74,8 +74,8 @@ public record OrderedProfile(
   }
 
   /**
-   * For a store with its own sorted memory table, such as RocksDB: changes are merged with their
-   * commit.
+   * For a store that handles scattered writes well, or to save the memory of the overlay: changes
+   * are merged with their commit.
    */
   public static OrderedProfile eager(long heapCacheBytes) {
     return new OrderedProfile(

@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
  * change in the slot is later than that. The apply thread updates the slot before it publishes a
  * commit. So a slow reader that offers a row which it read before the commit has no effect: the
  * revision of its row is too low.
+ *
+ * <p>A row gets in only when its key is missed twice in a row in its slot. Reads scattered over a
+ * large store would otherwise replace entries all the time, and the collector would copy each of
+ * them, for hardly a hit.
  */
 final class RowCache {
 
@@ -30,6 +34,10 @@ final class RowCache {
 
   private final AtomicReferenceArray<@Nullable Entry> entries;
   private final AtomicLongArray changedMain;
+
+  /** Hash of the key that was missed last in each slot. A race only changes what is admitted. */
+  private final int[] missedHash;
+
   private final AtomicLong usedBytes = new AtomicLong();
   private final long maxBytes;
   private final int mask;
@@ -40,6 +48,7 @@ final class RowCache {
     int size = Integer.highestOneBit(slots);
     entries = new AtomicReferenceArray<>(size);
     changedMain = new AtomicLongArray(size);
+    missedHash = new int[size];
     mask = size - 1;
   }
 
@@ -53,6 +62,16 @@ final class RowCache {
       return null;
     }
     return Arrays.equals(entry.row.key, key) ? entry.row : null;
+  }
+
+  /** Counts a miss, and returns whether the row of the key is worth offering. Any thread. */
+  boolean admits(byte[] key) {
+    int hash = hash(key);
+    int slot = hash & mask;
+    int before = missedHash[slot];
+    missedHash[slot] = hash;
+    // A slot that has never had a miss has nothing to lose.
+    return before == hash || before == 0;
   }
 
   /**
@@ -94,7 +113,11 @@ final class RowCache {
   }
 
   private int slot(byte[] key) {
+    return hash(key) & mask;
+  }
+
+  private static int hash(byte[] key) {
     int hash = Arrays.hashCode(key) * 0x9e3779b9;
-    return (hash ^ hash >>> 15) & mask;
+    return hash ^ (hash >>> 15);
   }
 }

@@ -75,6 +75,11 @@ abstract class StoreReads implements VersionReader {
     engine.cache().offer(row, state().revision());
   }
 
+  /** Whether {@link #seen} has a use for the newest change of a key that a get has read. */
+  boolean wantsToSee(byte[] key) {
+    return engine.cache().admits(key);
+  }
+
   /** Called when a range has reached the stored newest change of a key. Both are borrowed. */
   void walked(ByteBuffer key, VersionSlot slot) {}
 
@@ -136,7 +141,7 @@ abstract class StoreReads implements VersionReader {
       }
     }
     codec.decode(ByteBuffer.wrap(key), stored, slot);
-    if (slot.main <= newestMain() && !slot.tombstone()) {
+    if (slot.main <= newestMain() && !slot.tombstone() && wantsToSee(key)) {
       seen(slot.toRow(key.clone(), withPayload, false, codec));
     }
     return true;
