@@ -27,10 +27,10 @@ final class Flusher {
   private static final int CLOSE_WAIT_SECONDS = 30;
 
   /**
-   * What a compaction may write before it deletes its inputs: four flushes and the first level. If
+   * What a compaction may write before it deletes its inputs: eight flushes and the first level. If
    * it finds no space, RocksDB accepts no more writes.
    */
-  private static final long COMPACTION_BYTES = 384L << 20;
+  private static final long COMPACTION_BYTES = 768L << 20;
 
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;

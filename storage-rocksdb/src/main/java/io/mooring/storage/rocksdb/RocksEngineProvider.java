@@ -18,6 +18,12 @@ public final class RocksEngineProvider implements EngineProvider {
   private static final int HEAP_SHARE = 2;
 
   /**
+   * Changes wait in the overlay and are merged in key order. A busy key is then written once for
+   * many changes, and a flushed file covers only a part of the keys, which makes compactions small.
+   */
+  private static final int OVERLAY_HEAP_PART = 8;
+
+  /**
    * A flush starts when 1/2 of the backlog limit was written, so that commits do not have to wait
    * for it.
    */
@@ -46,7 +52,9 @@ public final class RocksEngineProvider implements EngineProvider {
   public MvccEngine open(EngineConfig config) {
     long heapBytes = config.cacheBytes() / HEAP_SHARE;
     OrderedProfile profile =
-        OrderedProfile.eager(config.option(OrderedProfile.CACHE_BYTES).orElse(heapBytes));
+        OrderedProfile.lazy(
+            config.option(OrderedProfile.CACHE_BYTES).orElse(heapBytes),
+            Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
     RocksTuning tuning = RocksTuning.of(config.cacheBytes() - heapBytes).with(config);
     long flushBytes = config.maxBacklogBytes() / FLUSH_SHARE;
     RocksStore store = RocksStore.open(config.directory(), tuning, flushBytes);

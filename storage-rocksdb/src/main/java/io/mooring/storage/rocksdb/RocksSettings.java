@@ -36,11 +36,14 @@ final class RocksSettings implements AutoCloseable {
 
   private static final long MIB = 1 << 20;
 
-  /**
-   * Larger than the 4 KiB that suit single reads best: lists walk {@code latest}, and most single
-   * keys are answered from the heap.
-   */
-  private static final int BLOCK_BYTES = 16 << 10;
+  /** A read of one key that the cache lacks copies and verifies its whole block. */
+  private static final int POINT_BLOCK_BYTES = 4 << 10;
+
+  /** For the spaces that are mostly read in order; larger blocks compress better. */
+  private static final int WALK_BLOCK_BYTES = 16 << 10;
+
+  /** Share of a memtable for a Bloom filter, which spares most reads the search of its list. */
+  private static final double MEMTABLE_BLOOM_SHARE = 0.005;
 
   private static final double BLOOM_BITS_PER_KEY = 10;
   private static final int BLOCK_FORMAT_VERSION = 5;
@@ -53,10 +56,13 @@ final class RocksSettings implements AutoCloseable {
   private static final long WRITE_BUFFER_BYTES = 64 * MIB;
 
   private static final int MAX_WRITE_BUFFERS = 6;
-  private static final int LEVEL0_COMPACTION_FILES = 4;
+
+  /** Each compaction of level 0 rewrites the next level, so it should bring much with it. */
+  private static final int LEVEL0_COMPACTION_FILES = 8;
+
   private static final int LEVEL0_SLOWDOWN_FILES = 32;
   private static final int LEVEL0_STOP_FILES = 48;
-  private static final long LEVEL_BASE_BYTES = 256 * MIB;
+  private static final long LEVEL_BASE_BYTES = 512 * MIB;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
 
   /** Enough for 512 GiB. A read of a file that is not open costs several reads of the disk. */
@@ -167,7 +173,7 @@ final class RocksSettings implements AutoCloseable {
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
-            .setBlockSize(BLOCK_BYTES)
+            .setBlockSize(point ? POINT_BLOCK_BYTES : WALK_BLOCK_BYTES)
             .setFormatVersion(BLOCK_FORMAT_VERSION)
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
@@ -188,6 +194,14 @@ final class RocksSettings implements AutoCloseable {
         .setTargetFileSizeBase(TARGET_FILE_BYTES)
         .setLevelCompactionDynamicLevelBytes(true)
         .setForceConsistencyChecks(true);
+    if (space == Space.LATEST) {
+      // The upper levels hold a tenth of the data, and are rewritten soon.
+      options
+          .setCompressionType(CompressionType.NO_COMPRESSION)
+          .setBottommostCompressionType(compression)
+          .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE)
+          .setMemtableWholeKeyFiltering(true);
+    }
     return options;
   }
 

@@ -196,6 +196,10 @@ final class RocksStore implements OrderedStore {
     ColumnFamilyHandle family = family(space);
     ScratchPool.Scratch value = scratch.value();
     try {
+      // RocksJava reports an absent key by a C++ exception, which costs more than the lookup.
+      if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
+        return null;
+      }
       int bytes = db.get(family, options, scratch.key().filledWith(key), value.clear());
       if (bytes > value.capacity()) {
         bytes = db.get(family, options, scratch.key().filledWith(key), value.clear(bytes));

@@ -43,7 +43,7 @@ class RocksEngineTest extends MvccEngineTck {
         RocksStore store =
             RocksStore.open(config.directory(), RocksTuning.of(NATIVE_BYTES), FLUSH_BYTES);
         MvccEngine engine =
-            OrderedEngine.open(name(), config, OrderedProfile.eager(HEAP_BYTES), store);
+            OrderedEngine.open(name(), config, OrderedProfile.lazy(HEAP_BYTES, HEAP_BYTES), store);
         stores.put(engine, store);
         return engine;
       }
