@@ -27,6 +27,10 @@
       <artifactId>lmdbjava</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-api</artifactId>
       <type>test-jar</type>

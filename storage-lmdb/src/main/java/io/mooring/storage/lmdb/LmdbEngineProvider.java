@@ -19,6 +19,9 @@ public final class LmdbEngineProvider implements EngineProvider {
    */
   private static final int HEAP_SHARE = 8;
 
+  /** A page of the system's cache is read nearly as fast, so a part of the allowance is enough. */
+  private static final int CACHE_PART = 4;
+
   private static final EngineOption<Long> MAP_BYTES =
       EngineOption.bytes(
           "map-bytes",
@@ -29,7 +32,7 @@ public final class LmdbEngineProvider implements EngineProvider {
   private static final EngineOption<Boolean> READ_AHEAD =
       EngineOption.bool(
           "read-ahead",
-          "let the system read ahead; false suits a store beyond the memory (default: true)");
+          "let the system read ahead (default: until the store exceeds half of the memory)");
 
   @Override
   public String name() {
@@ -60,7 +63,7 @@ public final class LmdbEngineProvider implements EngineProvider {
         OrderedProfile.lazy(
             config
                 .option(OrderedProfile.CACHE_BYTES)
-                .orElse(Math.min(config.cacheBytes(), heapShare)),
+                .orElse(Math.min(config.cacheBytes() / CACHE_PART, heapShare)),
             Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, heapShare));
     LmdbStore store =
         LmdbStore.open(
@@ -68,6 +71,9 @@ public final class LmdbEngineProvider implements EngineProvider {
             config.option(MAP_BYTES).orElse(LmdbStore.LARGEST_MAP_BYTES),
             config.option(READ_AHEAD).orElse(true),
             PortableProxy.best());
+    if (config.option(READ_AHEAD).isEmpty()) {
+      store.limitReadAhead(ReadAheadLimit.forMemory(config.directory()));
+    }
     return OrderedEngine.open(name(), config, profile, store);
   }
 }

@@ -58,6 +58,7 @@ final class LmdbStore implements OrderedStore {
   private boolean envClosed;
 
   private @Nullable Listener listener;
+  private @Nullable ReadAheadLimit readAheadLimit;
   private volatile long usedBytes;
   private int commits;
 
@@ -110,6 +111,11 @@ final class LmdbStore implements OrderedStore {
     return directory;
   }
 
+  /** Tells a limit about each commit. Called before the first transaction. */
+  void limitReadAhead(ReadAheadLimit limit) {
+    readAheadLimit = limit;
+  }
+
   @Override
   public void listen(Listener newListener) {
     listener = newListener;
@@ -129,6 +135,9 @@ final class LmdbStore implements OrderedStore {
   /** Called after a commit. */
   void committed(long sequence, long newUsedBytes) {
     usedBytes = newUsedBytes;
+    if (readAheadLimit != null) {
+      readAheadLimit.committed(newUsedBytes);
+    }
     if (++commits % READER_CHECK_COMMITS == 0) {
       env.readerCheck();
     }
