@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *       the rest moves to a reader thread.
  *   <li>Everything else may wait for a disk and runs on a reader thread. Reads requested in the
  *       same turn of the loop share a task, and their replies return together. A range that takes
- *       longer than about 0.2 ms does not hold up the others: they go on in another task.
+ *       longer than about 0.2 ms does not hold up the others: they go on in another task. When
+ *       single keys turn out to come from the disk, the rest of them is spread over many threads.
  * </ol>
  *
  * <p>Compaction may pass the revision of a view before the range is read. A request for the newest
@@ -54,6 +55,18 @@ public final class RangeReader {
 
   /** Single keys in one task: enough to hide the hand-over, few enough to occupy all readers. */
   private static final int TASK_KEYS = 64;
+
+  /** A read of a key from memory takes a few microseconds, one from a fast disk about 100. */
+  private static final long COLD_READ_NS = 50_000;
+
+  /** One slow read may be a pause of the thread. So many, if they are frequent, are the disk. */
+  private static final int COLD_READS = 2;
+
+  /** Slow reads are frequent when they are more than one in so many. */
+  private static final int COLD_PART = 3;
+
+  /** Single keys in a task that waits for the disk. */
+  private static final int COLD_TASK_KEYS = 8;
 
   /** A range counts as this many single keys. */
   private static final int RANGE_WEIGHT = 8;
@@ -201,7 +214,7 @@ public final class RangeReader {
   }
 
   private void send(List<StoreRead> some) {
-    if (!readers.offer(new ReadTask(some))) {
+    if (!readers.offer(new ReadTask(some, false))) {
       some.forEach(read -> read.promise.fail(EtcdError.TOO_MANY_REQUESTS.exception()));
     }
   }
@@ -210,9 +223,15 @@ public final class RangeReader {
   private final class ReadTask implements Runnable {
     private List<StoreRead> batch;
     private int position;
+    private final boolean cold;
+    private int slowReads;
 
-    ReadTask(List<StoreRead> batch) {
+    /**
+     * @param cold whether the task runs on a thread for cold reads
+     */
+    ReadTask(List<StoreRead> batch, boolean cold) {
       this.batch = batch;
+      this.cold = cold;
     }
 
     @Override
@@ -222,11 +241,18 @@ public final class RangeReader {
         for (; position < batch.size(); position++) {
           StoreRead read = batch.get(position);
           Request request = read.request;
+          long beganNs = loop.nowNs();
           try {
             boolean sameEngine = request.view().engine() == engine;
             read.reply = sameEngine ? scan(request, snapshot, this::passOn) : scan(request);
           } catch (EtcdException refusal) {
             read.failure = refusal;
+          }
+          if (!cold && request.query().keys().point() && loop.nowNs() - beganNs > COLD_READ_NS) {
+            slowReads++;
+            if (slowReads >= COLD_READS && slowReads * COLD_PART > position) {
+              spreadRest();
+            }
           }
         }
       } catch (Throwable fault) {
@@ -237,6 +263,22 @@ public final class RangeReader {
         }
       }
       complete(batch);
+    }
+
+    /** Passes the single keys that have not been read to the threads for cold reads. */
+    private void spreadRest() {
+      List<StoreRead> kept = new ArrayList<>(batch.subList(0, position + 1));
+      List<StoreRead> points = new ArrayList<>();
+      for (StoreRead read : batch.subList(position + 1, batch.size())) {
+        (read.request.query().keys().point() ? points : kept).add(read);
+      }
+      for (int from = 0; from < points.size(); from += COLD_TASK_KEYS) {
+        List<StoreRead> some = points.subList(from, Math.min(points.size(), from + COLD_TASK_KEYS));
+        if (!readers.offerCold(new ReadTask(some, true))) {
+          kept.addAll(some);
+        }
+      }
+      batch = kept;
     }
 
     /** Lets the others go on, since the current read takes longer. */

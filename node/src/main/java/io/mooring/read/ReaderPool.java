@@ -18,6 +18,14 @@ public interface ReaderPool {
   boolean offer(Runnable task);
 
   /**
+   * Like {@link #offer}, for a task that will mostly wait for the disk. Many more of these may run
+   * at once than there are processors.
+   */
+  default boolean offerCold(Runnable task) {
+    return offer(task);
+  }
+
+  /**
    * Queues work that has a result. Any thread.
    *
    * @param loop the future completes there

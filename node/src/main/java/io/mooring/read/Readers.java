@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A fixed number of threads for reads that may wait for a disk. While all are busy, further reads
+ * A limited number of threads for reads that may wait for a disk. While all are busy, further reads
  * wait in a bounded queue. The threads are never interrupted.
  */
 public final class Readers implements ReaderPool, AutoCloseable {
@@ -22,7 +22,15 @@ public final class Readers implements ReaderPool, AutoCloseable {
   /** Heap that one waiting read takes, including its gRPC call. */
   private static final int WAITING_READ_BYTES = 2048;
 
+  /** Reads of single keys that wait for the disk at the same time. */
+  static final int COLD_THREADS = 16;
+
+  private static final long COLD_IDLE_SECONDS = 30;
+
   private final ThreadPoolExecutor pool;
+
+  /** Has threads only while the store is cold. */
+  private final ThreadPoolExecutor coldPool;
 
   /** Starts the threads, with a queue that may take an eighth of the heap. */
   public static Readers of(Resources resources, int threadCount) {
@@ -37,26 +45,40 @@ public final class Readers implements ReaderPool, AutoCloseable {
    * @param queueCapacity tasks that may wait
    */
   public Readers(int threadCount, int queueCapacity) {
-    AtomicInteger next = new AtomicInteger();
-    pool =
-        new ThreadPoolExecutor(
-            threadCount,
-            threadCount,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(queueCapacity),
-            task -> {
-              Thread thread = new Thread(task, "reader-" + next.getAndIncrement());
-              thread.setDaemon(true);
-              return thread;
-            });
+    pool = pool("reader-", threadCount, queueCapacity);
     pool.prestartAllCoreThreads();
+    coldPool = pool("cold-reader-", COLD_THREADS, queueCapacity);
+    coldPool.allowCoreThreadTimeOut(true);
+  }
+
+  private static ThreadPoolExecutor pool(String name, int threadCount, int queueCapacity) {
+    AtomicInteger next = new AtomicInteger();
+    return new ThreadPoolExecutor(
+        threadCount,
+        threadCount,
+        COLD_IDLE_SECONDS,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(queueCapacity),
+        task -> {
+          Thread thread = new Thread(task, name + next.getAndIncrement());
+          thread.setDaemon(true);
+          return thread;
+        });
   }
 
   @Override
   public boolean offer(Runnable task) {
+    return offer(pool, task);
+  }
+
+  @Override
+  public boolean offerCold(Runnable task) {
+    return offer(coldPool, task);
+  }
+
+  private static boolean offer(ThreadPoolExecutor threads, Runnable task) {
     try {
-      pool.execute(() -> run(task));
+      threads.execute(() -> run(task));
       return true;
     } catch (RejectedExecutionException full) {
       return false;
@@ -65,17 +87,25 @@ public final class Readers implements ReaderPool, AutoCloseable {
 
   /** Tasks that wait at this moment, for metrics. */
   public int waiting() {
-    return pool.getQueue().size();
+    return pool.getQueue().size() + coldPool.getQueue().size();
   }
 
   /** Accepts no more tasks and waits up to 5 s for those already accepted. */
   @Override
   public void close() {
-    pool.shutdown();
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS);
+    close(pool, deadlineNs); // first, since its tasks pass reads on to the other
+    close(coldPool, deadlineNs);
+  }
+
+  private static void close(ThreadPoolExecutor threads, long deadlineNs) {
+    threads.shutdown();
     try {
-      if (!pool.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      if (!threads.awaitTermination(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         LOG.warn(
-            "{} reads are still running after {} s", pool.getActiveCount(), CLOSE_TIMEOUT_SECONDS);
+            "{} reads are still running after {} s",
+            threads.getActiveCount(),
+            CLOSE_TIMEOUT_SECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

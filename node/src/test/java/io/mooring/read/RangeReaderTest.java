@@ -15,6 +15,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -24,6 +25,8 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,6 +102,45 @@ class RangeReaderTest {
     }
   }
 
+  @Test
+  void keysThatComeFromTheDiskAreReadByManyTasksAtOnce(@TempDir Path directory) throws Exception {
+    try (MvccEngine engine = open(directory)) {
+      fill(engine);
+      View view = onDisk(engine);
+      Loop real = scheduler.loop("slow");
+      long[] nowNs = {0};
+      Loop slowClock =
+          (Loop)
+              Proxy.newProxyInstance(
+                  Loop.class.getClassLoader(),
+                  new Class<?>[] {Loop.class},
+                  (proxy, method, arguments) ->
+                      method.getName().equals("nowNs")
+                          ? (Object) (nowNs[0] += 100_000)
+                          : method.invoke(real, arguments));
+      RangeReader reader = reader(slowClock, view);
+      List<Future<ReplyBuffer>> replies = new ArrayList<>();
+      for (int i = 0; i < 42; i++) {
+        replies.add(reader.read(range("k%04d".formatted(i), ""), 0, view, Long.MAX_VALUE));
+      }
+      Future<ReplyBuffer> few = reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE);
+      scheduler.runReady();
+
+      tasks.remove().run();
+      scheduler.runReady();
+      assertThat(replies).filteredOn(Future::isComplete).hasSize(2);
+      assertThat(count(few)).as("a range stays with its reader").isEqualTo(10);
+      assertThat(tasks).hasSize(5);
+
+      List.copyOf(tasks).forEach(Runnable::run);
+      scheduler.runReady();
+      assertThat(tasks).as("they are not divided again").hasSize(5);
+      for (Future<ReplyBuffer> reply : replies) {
+        assertThat(count(reply)).isEqualTo(1);
+      }
+    }
+  }
+
   /** The budget counts the size of a reply, so that must be near the memory that it takes. */
   @Test
   void theReplyToManySmallRangesTakesLittleMemory(@TempDir Path directory) throws Exception {
@@ -137,8 +179,12 @@ class RangeReaderTest {
   }
 
   private RangeReader reader(View view) {
+    return reader(scheduler.loop("client"), view);
+  }
+
+  private RangeReader reader(Loop loop, View view) {
     return new RangeReader(
-        scheduler.loop("client"),
+        loop,
         tasks::add,
         new ReplyBudget(1 << 20),
         new HeaderWriter(1, 2, () -> 1),
