@@ -409,6 +409,7 @@ public final class ApplyDriver implements Applier {
       machine.skip(entry.index(), entry.term());
       recordConfiguration(entry, true);
     } else {
+      prefetcher.applying(command);
       answer(command, execute(open, entry, command, reply), reply);
     }
   }

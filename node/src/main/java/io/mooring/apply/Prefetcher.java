@@ -39,7 +39,7 @@ public final class Prefetcher {
   /** Entries after which the cold reads are counted. */
   static final int SAMPLE_ENTRIES = 256;
 
-  /** The store is cold when one entry in so many has waited for the disk. */
+  /** The store is cold when one key in so many has waited for the disk. */
   private static final int COLD_PART = 8;
 
   static final int ACTIVE_ENTRIES = 16_384;
@@ -48,6 +48,9 @@ public final class Prefetcher {
   private long sampledIndex;
   private long sampledColdReads;
   private long activeUntilIndex;
+
+  /** Keys since the last sample beyond one for each entry. */
+  private long furtherKeys;
 
   /** The entries of the current turn that no thread has taken yet. */
   private @Nullable Queue<Entry> waiting;
@@ -75,6 +78,13 @@ public final class Prefetcher {
     }
   }
 
+  /** Counts the keys of a command that is applied. */
+  void applying(Command command) {
+    if (command.hasTxn()) {
+      furtherKeys += Math.max(0, command.getTxn().getSuccessCount() - 1);
+    }
+  }
+
   /**
    * Drops the entries that were applied before a thread took them, and decides about the next turn.
    *
@@ -87,9 +97,10 @@ public final class Prefetcher {
     }
     long entries = appliedIndex - sampledIndex;
     if (entries >= SAMPLE_ENTRIES) {
-      if (coldReads - sampledColdReads >= entries / COLD_PART) {
+      if (coldReads - sampledColdReads >= (entries + furtherKeys) / COLD_PART) {
         activeUntilIndex = appliedIndex + ACTIVE_ENTRIES;
       }
+      furtherKeys = 0;
       sampledIndex = appliedIndex;
       sampledColdReads = coldReads;
     }

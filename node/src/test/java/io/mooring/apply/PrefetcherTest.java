@@ -80,6 +80,20 @@ class PrefetcherTest {
   }
 
   @Test
+  void slowReadsAreFewBesideTheManyKeysOfTransactions() {
+    coldReads = 100;
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 10; i++) {
+      txn.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("key" + i));
+    }
+    for (int i = 0; i < Prefetcher.SAMPLE_ENTRIES; i++) {
+      member.add(Command.newBuilder().setTxn(txn).build());
+    }
+    member.run();
+    assertThat(put(3)).isEmpty();
+  }
+
+  @Test
   void keysAreReadAheadUntilTheStoreIsWarm() {
     coldReads = 100;
     put(Prefetcher.SAMPLE_ENTRIES);
