@@ -129,6 +129,7 @@ final class CatalogueBench implements Workload {
   private Subject start(Subject model, String suffix, String... flags) throws IOException {
     LocalServers server = model.servers().startVariant(suffix, List.of(flags));
     Subject subject = Subject.prepare(server, connector, options.space(), options);
+    subject.fill();
     subject.load().register(instances);
     return subject;
   }

@@ -128,7 +128,8 @@ class BenchIT {
       assertThat(bench.output())
           .containsPattern("DNS answers, SRV +[1-9]")
           .containsPattern("Change to stream, 99 % +[1-9]")
-          .containsPattern("Puts without catalogue +[1-9]");
+          .containsPattern("Puts without catalogue +[1-9]")
+          .doesNotContain("requests failed");
     }
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
