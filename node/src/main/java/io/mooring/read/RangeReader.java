@@ -62,7 +62,7 @@ public final class RangeReader {
   /** One slow read may be a pause of the thread. So many, if they are frequent, are the disk. */
   private static final int COLD_READS = 2;
 
-  /** Slow reads are frequent when they are more than one in so many. */
+  /** Slow reads are frequent when their share is above 1 divided by this. */
   private static final int COLD_PART = 3;
 
   /** Single keys in a task that waits for the disk. */

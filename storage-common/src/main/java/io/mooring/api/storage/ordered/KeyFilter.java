@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyFilter {
 
-  /** A filter is built when the misses have reached one part in so many of the keys. */
+  /** A filter is built when the misses reach the number of keys divided by this. */
   private static final int MISSES_PART = 16;
 
   /** Keys that the walk passes for each miss; reading them costs about as much as a few misses. */
@@ -39,7 +39,7 @@ final class KeyFilter {
   /** Bits of a key. All are in one word, so a lookup touches one cache line. */
   private static final int KEY_BITS = 5;
 
-  /** The smallest filter is one part in so many of the largest, which spares a new store walks. */
+  /** Ratio of the largest filter to the smallest, which is so large that it is seldom rebuilt. */
   private static final int SMALLEST_PART = 8;
 
   private final long maxWords;
