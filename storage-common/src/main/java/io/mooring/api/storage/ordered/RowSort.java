@@ -1,5 +1,6 @@
 package io.mooring.api.storage.ordered;
 
+import io.mooring.api.storage.tree.KeyHead;
 import java.util.Arrays;
 
 /**
@@ -22,8 +23,6 @@ final class RowSort {
   /** Limits the recursion, for keys that differ only here and there over their whole length. */
   private static final int MAX_ROUNDS = 32;
 
-  private static final int DIGIT_BYTES = Integer.BYTES;
-
   private final Row[] rows;
   private final long[] numbers;
 
@@ -44,7 +43,7 @@ final class RowSort {
     }
     int offset = commonPrefix(from, to);
     for (int i = from; i < to; i++) {
-      numbers[i] = (long) digit(rows[i].key, offset) << Integer.SIZE | (i - from);
+      numbers[i] = (long) KeyHead.of(rows[i].key, offset) << Integer.SIZE | (i - from);
     }
     Arrays.sort(numbers, from, to);
     if (sameDigit(from, to - 1)) {
@@ -83,14 +82,5 @@ final class RowSort {
       length = differs < 0 ? length : differs;
     }
     return length;
-  }
-
-  /** Four bytes of a key, with zeros behind its end, as a signed number in the order of keys. */
-  private static int digit(byte[] key, int offset) {
-    int digit = 0;
-    for (int at = offset; at < offset + DIGIT_BYTES; at++) {
-      digit = digit << Byte.SIZE | (at < key.length ? key[at] & 0xff : 0);
-    }
-    return digit ^ Integer.MIN_VALUE;
   }
 }

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds a tree from entries in ascending order. It creates each node once, from the leaves up, and
- * compares no keys. A builder is for one thread and one tree.
+ * Builds a tree from entries in ascending order. It creates each node once, from the leaves up. A
+ * builder is for one thread and one tree.
  */
 public final class TreeBuilder<V> {
 
@@ -34,6 +34,7 @@ public final class TreeBuilder<V> {
   /** The tree with all added entries. Call it once. */
   public PersistentTree<V> build() {
     leaves.add(leaf);
+    leaves.forEach(TreeNode::reindex);
     List<TreeNode> level = leaves;
     int height = 1;
     while (level.size() > 1) {

@@ -152,7 +152,9 @@ public final class TreeEditor<V> implements TreeReader<V> {
     Branch right = new Branch(token);
     int middle = splitPoint(at);
     long total = branch.size;
-    right.append(branch, middle, branch.count);
+    if (middle < branch.count) {
+      right.append(branch, middle, branch.count, branch.keys[middle]);
+    }
     branch.truncate(middle);
     if (at <= middle && middle < TreeNode.MAX) {
       branch.insert(at, separator, child);
@@ -221,11 +223,7 @@ public final class TreeEditor<V> implements TreeReader<V> {
       parent.children[at] = merged;
     } else {
       Branch merged = ((Branch) left).ownedBy(token);
-      int seam = merged.count;
-      merged.append((Branch) right, 0, right.count);
-      if (seam < merged.count) {
-        merged.keys[seam] = parent.keys[at + 1];
-      }
+      merged.append((Branch) right, 0, right.count, parent.keys[at + 1]);
       parent.children[at] = merged;
     }
     parent.remove(at + 1);

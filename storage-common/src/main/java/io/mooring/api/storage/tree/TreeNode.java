@@ -10,14 +10,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: keys ascend strictly in unsigned order; only an empty root has count 0; all leaves
  * have the same depth; a node that is at most a quarter full has neighbours that are too full to
  * merge with.
+ *
+ * <p>Each key is an array of its own, so comparing it is likely to miss the processor's cache. A
+ * search therefore compares the node's common prefix once, then the next four bytes of each key,
+ * its <em>head</em>, and reads a key only when the heads are equal.
  */
 abstract class TreeNode {
 
   /**
-   * Entries of a full node. With 64, a million keys need four levels, and copying a node copies
-   * less than 600 bytes.
+   * Entries of a full node. A scattered put copies a leaf, which with 32 has less than 500 bytes.
    */
-  static final int MAX = 64;
+  static final int MAX = 32;
 
   /** With this many entries or fewer, a node tries to merge with a neighbour. */
   static final int SPARSE = MAX / 4;
@@ -28,9 +31,17 @@ abstract class TreeNode {
    */
   static final int MERGED_MAX = MAX * 3 / 4;
 
+  /** Bounds the memory of a node whose keys are very long. */
+  private static final int MAX_PREFIX_BYTES = 256;
+
   final Object owner;
   final byte[][] keys = new byte[MAX][];
   int count;
+
+  /** A prefix of all keys that are compared; not always the longest. Copies of a node share it. */
+  private byte[] prefix = Search.NO_BYTES;
+
+  private final int[] heads = new int[MAX];
 
   TreeNode(Object owner) {
     this.owner = owner;
@@ -41,22 +52,89 @@ abstract class TreeNode {
 
   /** Index of the first key at or above {@code key}; {@code count} when all keys are below it. */
   final int lowerBound(byte[] key) {
-    int low = 0;
+    int found = find(key);
+    return found >= 0 ? found : -found - 1;
+  }
+
+  /** Index of a key, or {@code -(insertion point) - 1} when the key is not here. */
+  final int find(byte[] key) {
+    int low = firstCompared();
     int high = count;
+    int byPrefix = comparePrefix(key);
+    if (byPrefix != 0) {
+      return -(byPrefix < 0 ? low : high) - 1;
+    }
+    int head = head(key);
     while (low < high) {
       int mid = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(keys[mid], key) < 0) {
+      int order =
+          heads[mid] != head
+              ? Integer.compare(heads[mid], head)
+              : Arrays.compareUnsigned(keys[mid], key);
+      if (order == 0) {
+        return mid;
+      } else if (order < 0) {
         low = mid + 1;
       } else {
         high = mid;
       }
     }
-    return low;
+    return -low - 1;
   }
 
-  /** Opens a gap at {@code index} for one more key. */
-  final void openGap(int index) {
+  private int firstCompared() {
+    return this instanceof Branch ? 1 : 0;
+  }
+
+  /** 0 if a key has the prefix, and otherwise its order relative to all keys that have it. */
+  private int comparePrefix(byte[] key) {
+    return Arrays.compareUnsigned(
+        key, 0, Math.min(key.length, prefix.length), prefix, 0, prefix.length);
+  }
+
+  private int head(byte[] key) {
+    return KeyHead.of(key, prefix.length);
+  }
+
+  /** Computes prefix and heads anew; needed after {@link #keys} were set directly. */
+  final void reindex() {
+    int first = firstCompared();
+    if (first < count) {
+      int common = Arrays.mismatch(keys[first], keys[count - 1]);
+      prefix =
+          Arrays.copyOf(
+              keys[first], Math.min(MAX_PREFIX_BYTES, common < 0 ? keys[first].length : common));
+      for (int i = first; i < count; i++) {
+        heads[i] = head(keys[i]);
+      }
+    }
+  }
+
+  /** Gives a new node the keys of another. */
+  final void copyKeys(TreeNode from) {
+    count = from.count;
+    prefix = from.prefix;
+    System.arraycopy(from.keys, 0, keys, 0, count);
+    System.arraycopy(from.heads, 0, heads, 0, count);
+  }
+
+  final void insertKey(int index, byte[] key) {
     System.arraycopy(keys, index, keys, index + 1, count - index);
+    System.arraycopy(heads, index, heads, index + 1, count - index);
+    keys[index] = key;
+    count++;
+    if (count > firstCompared() + 1 && comparePrefix(key) == 0) {
+      heads[index] = head(key);
+    } else {
+      reindex();
+    }
+  }
+
+  final void removeKey(int index) {
+    count--;
+    System.arraycopy(keys, index + 1, keys, index, count - index);
+    System.arraycopy(heads, index + 1, heads, index, count - index);
+    keys[count] = null;
   }
 
   /** A leaf: keys and their values. */
@@ -72,46 +150,41 @@ abstract class TreeNode {
       return count;
     }
 
-    /** Index of a key, or {@code -(insertion point) - 1} when the key is not here. */
-    int find(byte[] key) {
-      int at = lowerBound(key);
-      return at < count && Arrays.equals(keys[at], key) ? at : -at - 1;
-    }
-
     Leaf ownedBy(Object editor) {
       if (owner == editor) {
         return this;
       }
       Leaf copy = new Leaf(editor);
-      copy.append(this, 0, count);
+      copy.copyKeys(this);
+      System.arraycopy(values, 0, copy.values, 0, count);
       return copy;
     }
 
     void insert(int index, byte[] key, Object value) {
-      openGap(index);
       System.arraycopy(values, index, values, index + 1, count - index);
-      keys[index] = key;
       values[index] = value;
-      count++;
+      insertKey(index, key);
     }
 
     /** Removes an entry. */
     void remove(int index) {
-      System.arraycopy(keys, index + 1, keys, index, count - index - 1);
       System.arraycopy(values, index + 1, values, index, count - index - 1);
-      truncate(count - 1);
+      removeKey(index);
+      values[count] = null;
     }
 
     void append(Leaf from, int first, int end) {
       System.arraycopy(from.keys, first, keys, count, end - first);
       System.arraycopy(from.values, first, values, count, end - first);
       count += end - first;
+      reindex();
     }
 
     void truncate(int newCount) {
       Arrays.fill(keys, newCount, count, null);
       Arrays.fill(values, newCount, count, null);
       count = newCount;
+      reindex();
     }
   }
 
@@ -140,17 +213,8 @@ abstract class TreeNode {
 
     /** Index of the child whose range contains a key. */
     int childFor(byte[] key) {
-      int low = 1;
-      int high = count;
-      while (low < high) {
-        int mid = (low + high) >>> 1;
-        if (Arrays.compareUnsigned(keys[mid], key) <= 0) {
-          low = mid + 1;
-        } else {
-          high = mid;
-        }
-      }
-      return low - 1;
+      int found = find(key);
+      return found >= 0 ? found : -found - 2;
     }
 
     Branch ownedBy(Object editor) {
@@ -158,36 +222,38 @@ abstract class TreeNode {
         return this;
       }
       Branch copy = new Branch(editor);
-      System.arraycopy(keys, 0, copy.keys, 0, count);
+      copy.copyKeys(this);
       System.arraycopy(children, 0, copy.children, 0, count);
-      copy.count = count;
       copy.size = size;
       return copy;
     }
 
     /** Adds a child whose entries are already part of {@link #size}. */
     void insert(int index, byte[] separator, TreeNode child) {
-      openGap(index);
+
       System.arraycopy(children, index, children, index + 1, count - index);
-      keys[index] = separator;
       children[index] = child;
-      count++;
+      insertKey(index, separator);
     }
 
     /** Removes a child whose entries were moved to a neighbour. */
     void remove(int index) {
-      System.arraycopy(keys, index + 1, keys, index, count - index - 1);
+
       System.arraycopy(children, index + 1, children, index, count - index - 1);
-      count--;
-      keys[count] = null;
+      removeKey(index);
       children[count] = null;
     }
 
-    /** Appends children of another branch and adds their sizes. */
-    void append(Branch from, int first, int end) {
+    /** Appends children of another branch, the first one with a separator, and adds their sizes. */
+    void append(Branch from, int first, int end, byte[] separator) {
+      if (first == end) {
+        return;
+      }
       System.arraycopy(from.keys, first, keys, count, end - first);
       System.arraycopy(from.children, first, children, count, end - first);
+      keys[count] = separator;
       count += end - first;
+      reindex();
       for (int i = first; i < end; i++) {
         size += from.child(i).size();
       }
@@ -200,6 +266,7 @@ abstract class TreeNode {
         children[i] = null;
       }
       count = newCount;
+      reindex();
     }
   }
 }

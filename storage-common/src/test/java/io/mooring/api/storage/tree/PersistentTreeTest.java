@@ -42,7 +42,34 @@ class PersistentTreeTest {
     }
     int[] leaves = new int[1];
     assertThat(validate(editor.freeze(), leaves)).isEqualTo(64 * 64);
-    assertThat(leaves[0]).isEqualTo(64);
+    assertThat(leaves[0]).isEqualTo(64 * 64 / TreeNode.MAX);
+  }
+
+  /**
+   * Keys that are prefixes of others, end in zeros, or differ only after the prefix and the head.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 7, 300})
+  void keysWithEqualHeadsKeepTheirOrder(int commonBytes) {
+    Random random = new Random(commonBytes);
+    TreeMap<byte[], Integer> model = new TreeMap<>(Arrays::compareUnsigned);
+    PersistentTree<Integer> tree = PersistentTree.empty();
+    for (int i = 0; i < 20_000; i++) {
+      byte[] key = new byte[commonBytes + random.nextInt(14)];
+      for (int at = commonBytes; at < key.length; at++) {
+        key[at] = (byte) -random.nextInt(2);
+      }
+      assertThat(tree.get(key)).isEqualTo(model.get(key));
+      byte[] next = model.ceilingKey(key);
+      if (i > 12_000 && next != null) {
+        assertThat(tree.ceiling(key).value()).isEqualTo(model.remove(next));
+        tree = tree.remove(next);
+      } else {
+        model.put(key, i);
+        tree = tree.put(key, i);
+      }
+    }
+    compareRange(tree.cursor(), model);
   }
 
   @ParameterizedTest

@@ -1,0 +1,19 @@
+package io.mooring.api.storage.tree;
+
+/** Four bytes of a key as a number, which can be compared without reading the key. */
+public final class KeyHead {
+
+  private KeyHead() {}
+
+  /**
+   * Returns the bytes from an offset on, with zeros after the key's end. Of two keys that are equal
+   * before the offset, the one with the lower number is lower; equal numbers say nothing.
+   */
+  public static int of(byte[] key, int offset) {
+    int head = 0;
+    for (int at = offset; at < offset + Integer.BYTES; at++) {
+      head = head << Byte.SIZE | (at < key.length ? key[at] & 0xff : 0);
+    }
+    return head ^ Integer.MIN_VALUE;
+  }
+}
