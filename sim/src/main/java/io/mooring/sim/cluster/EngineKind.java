@@ -1,6 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.ValueLayout;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -12,17 +13,21 @@ import org.jspecify.annotations.Nullable;
 enum EngineKind {
   MEMORY(null),
 
-  /** Changes are merged later, in key order. The limits are so small that this happens often. */
-  LMDB(new OrderedProfile(20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4)),
+  /** Values stay inline, as in a small store. */
+  LMDB(ValueLayout.INLINE),
 
-  /** Changes are merged with their commit. */
-  ROCKSDB(new OrderedProfile(0, 0, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4));
+  /** Values become separate during a run, as in a store that grows large. */
+  ROCKSDB(ValueLayout.separateFrom(8, 0));
 
-  /** The limits of an ordered engine; null for the memory engine. */
-  final @Nullable OrderedProfile profile;
+  /** The limits of both ordered engines; so small that they merge and wait all the time. */
+  static final OrderedProfile PROFILE =
+      new OrderedProfile(20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
 
-  EngineKind(@Nullable OrderedProfile profile) {
-    this.profile = profile;
+  /** The layout of an ordered engine; null for the memory engine. */
+  final @Nullable ValueLayout layout;
+
+  EngineKind(@Nullable ValueLayout layout) {
+    this.layout = layout;
   }
 
   /** Returns the name of the engine, as in {@code --storage-engine}. */

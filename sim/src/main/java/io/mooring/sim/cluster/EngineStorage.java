@@ -5,7 +5,7 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
-import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.ValueLayout;
 import io.mooring.raft.core.EntryId;
 import io.mooring.snapshot.EngineDirectories;
 import io.mooring.storage.memory.MemoryEngineProvider;
@@ -58,11 +58,12 @@ final class EngineStorage implements EngineDirectories {
   /** Opens an engine, which a crash closes. */
   MvccEngine open(EngineConfig config) {
     Path directory = config.directory();
-    OrderedProfile profile = kind.profile;
+    ValueLayout layout = kind.layout;
     MvccEngine engine =
-        profile == null
+        layout == null
             ? new MemoryEngineProvider().open(config)
-            : OrderedEngine.openWithoutThread(kind.name(), config, profile, newStore(directory));
+            : OrderedEngine.openWithoutThread(
+                kind.name(), config, EngineKind.PROFILE, layout, newStore(directory));
     open.put(directory, engine);
     return engine;
   }

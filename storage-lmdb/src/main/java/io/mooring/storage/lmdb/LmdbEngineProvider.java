@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.ValueLayout;
 import java.util.List;
 
 /** Opens the LMDB engine. */
@@ -46,7 +47,7 @@ public final class LmdbEngineProvider implements EngineProvider {
 
   @Override
   public List<EngineOption<?>> supportedOptions() {
-    return List.of(OrderedProfile.CACHE_BYTES, MAP_BYTES, READ_AHEAD);
+    return List.of(OrderedProfile.CACHE_BYTES, ValueLayout.OPTION, MAP_BYTES, READ_AHEAD);
   }
 
   /** Binding LMDB's functions generates code, which takes a quarter of the whole start. */
@@ -74,6 +75,6 @@ public final class LmdbEngineProvider implements EngineProvider {
     if (config.option(READ_AHEAD).isEmpty()) {
       store.limitReadAhead(ReadAheadLimit.forMemory(config.directory()));
     }
-    return OrderedEngine.open(name(), config, profile, store);
+    return OrderedEngine.open(name(), config, profile, ValueLayout.of(config), store);
   }
 }

@@ -3,6 +3,8 @@ package io.mooring.storage.lmdb;
 import io.mooring.api.storage.ordered.Space;
 import io.mooring.api.storage.ordered.StoreTxn;
 import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
@@ -13,6 +15,7 @@ final class LmdbTxn implements StoreTxn {
 
   private final LmdbStore store;
   private final NativeTxn transaction;
+  private final Map<Space, Cursor<ByteBuffer>> cursors = new EnumMap<>(Space.class);
   private boolean done;
 
   LmdbTxn(LmdbStore store, NativeTxn transaction) {
@@ -27,7 +30,7 @@ final class LmdbTxn implements StoreTxn {
       if (key.length > LongKeys.PLAIN_BYTES) {
         LongKeys.put(transaction, space, key, whole);
       } else {
-        transaction.databases.of(space).put(transaction.txn, transaction.key(key), whole);
+        cursor(space).put(transaction.key(key), whole);
       }
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
@@ -38,13 +41,25 @@ final class LmdbTxn implements StoreTxn {
   public void append(Space space, byte[] key, ByteBuffer value) {
     try {
       ByteBuffer whole = value.position() == 0 ? value : value.slice();
-      transaction
-          .databases
-          .of(space)
-          .put(transaction.txn, transaction.key(key), whole, PutFlags.MDB_APPEND);
+      cursor(space).put(transaction.key(key), whole, PutFlags.MDB_APPEND);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
     }
+  }
+
+  /** Rows come in key order, and a cursor searches from the root only when it leaves its page. */
+  private Cursor<ByteBuffer> cursor(Space space) {
+    Cursor<ByteBuffer> cursor = cursors.get(space);
+    if (cursor == null) {
+      cursor = transaction.databases.of(space).openCursor(transaction.txn);
+      cursors.put(space, cursor);
+    }
+    return cursor;
+  }
+
+  private void closeCursors() {
+    cursors.values().forEach(Cursor::close);
+    cursors.clear();
   }
 
   @Override
@@ -88,6 +103,7 @@ final class LmdbTxn implements StoreTxn {
     try {
       long usedBytes = transaction.databases.usedBytes(transaction.txn);
       done = true;
+      closeCursors();
       transaction.txn.commit();
       transaction.txn.close();
       store.committed(sequence, usedBytes);
@@ -103,6 +119,7 @@ final class LmdbTxn implements StoreTxn {
     if (!done) {
       done = true;
       try {
+        closeCursors();
         transaction.txn.abort();
         transaction.txn.close();
       } finally {

@@ -5,12 +5,16 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.ValueLayout;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 
-/** Opens LMDB engines and keeps their stores, so that a test can copy what a crash would leave. */
+/**
+ * Opens LMDB engines and keeps their stores, so that a test can copy what a crash would leave.
+ * Stores begin to separate their values at ten keys.
+ */
 final class LmdbHarness implements EngineProvider {
 
   private final UnaryOperator<OrderedProfile> profile;
@@ -41,7 +45,8 @@ final class LmdbHarness implements EngineProvider {
     LmdbStore store = LmdbStore.open(config.directory());
     OrderedProfile used =
         profile.apply(OrderedProfile.lazy(1 << 20, OrderedProfile.LAZY_OVERLAY_BYTES));
-    MvccEngine engine = OrderedEngine.open(name(), config, used, store);
+    MvccEngine engine =
+        OrderedEngine.open(name(), config, used, ValueLayout.separateFrom(10, 0), store);
     stores.put(engine, store);
     return engine;
   }

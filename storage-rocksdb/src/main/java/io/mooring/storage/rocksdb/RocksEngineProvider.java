@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.ValueLayout;
 import java.util.List;
 
 /** Opens the engine {@code rocksdb}. */
@@ -14,14 +15,17 @@ public final class RocksEngineProvider implements EngineProvider {
   private static final String NAME = "rocksdb";
   private static final int FORMAT_VERSION = 1;
 
-  /** The heap gets 1/2 of the configured cache; RocksDB gets the rest. */
-  private static final int HEAP_SHARE = 2;
+  /** The heap gets 1/4 of the configured cache, and RocksDB 3/8. */
+  private static final int HEAP_SHARE = 4;
 
   /**
    * Changes wait in the overlay and are merged in key order. A busy key is then written once for
    * many changes, and a flushed file covers only a part of the keys, which makes compactions small.
    */
   private static final int OVERLAY_HEAP_PART = 8;
+
+  /** A larger overlay costs memory and saves no time, since the memtable sorts rows too. */
+  private static final long OVERLAY_BYTES = 16L << 20;
 
   /**
    * A flush starts when 1/2 of the backlog limit was written, so that commits do not have to wait
@@ -43,9 +47,11 @@ public final class RocksEngineProvider implements EngineProvider {
   public List<EngineOption<?>> supportedOptions() {
     return List.of(
         OrderedProfile.CACHE_BYTES,
+        ValueLayout.OPTION,
         RocksTuning.BLOCK_CACHE_BYTES,
         RocksTuning.COMPRESSION,
-        RocksTuning.BACKGROUND_JOBS);
+        RocksTuning.BACKGROUND_JOBS,
+        RocksTuning.MMAP_READS);
   }
 
   @Override
@@ -54,10 +60,12 @@ public final class RocksEngineProvider implements EngineProvider {
     OrderedProfile profile =
         OrderedProfile.lazy(
             config.option(OrderedProfile.CACHE_BYTES).orElse(heapBytes),
-            Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
-    RocksTuning tuning = RocksTuning.of(config.cacheBytes() - heapBytes).with(config);
+            Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
+    RocksTuning tuning =
+        RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, (config.cacheBytes() - heapBytes) / 2))
+            .with(config);
     long flushBytes = config.maxBacklogBytes() / FLUSH_SHARE;
     RocksStore store = RocksStore.open(config.directory(), tuning, flushBytes);
-    return OrderedEngine.open(NAME, config, profile, store);
+    return OrderedEngine.open(NAME, config, profile, ValueLayout.of(config), store);
   }
 }

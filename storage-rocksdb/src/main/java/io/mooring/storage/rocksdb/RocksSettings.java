@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
@@ -28,19 +29,20 @@ import org.rocksdb.WriteOptions;
  * The configuration of RocksDB: tuned for two cores, a limited amount of memory, and the member's
  * own log in front of it. Owns the native option objects, which must outlive the database.
  *
- * <p>Memory: the block cache, index and filter blocks and the memtables share one cache of the
- * given size. Opening: files are opened on demand and the manifest is kept short, so the cost of a
- * start does not grow with the store.
+ * <p>Memory: blocks and memtables share one cache of the given size. Indexes and filters, about 1.5
+ * % of the open files, stay outside of it: a store that outgrew its cache would otherwise read a
+ * whole index for each key. Opening: files are opened on demand and the manifest is kept short, so
+ * the cost of a start does not grow with the store.
  */
 final class RocksSettings implements AutoCloseable {
 
   private static final long MIB = 1 << 20;
 
   /** A read of one key that the cache lacks copies and verifies its whole block. */
-  private static final int POINT_BLOCK_BYTES = 4 << 10;
+  private static final int BLOCK_BYTES = 4 << 10;
 
-  /** For the spaces that are mostly read in order; larger blocks compress better. */
-  private static final int WALK_BLOCK_BYTES = 16 << 10;
+  /** A search within a block ends with a walk over at most so many rows. */
+  private static final int RESTART_ROWS = 8;
 
   /** Share of a memtable for a Bloom filter, which spares most reads the search of its list. */
   private static final double MEMTABLE_BLOOM_SHARE = 0.005;
@@ -62,7 +64,13 @@ final class RocksSettings implements AutoCloseable {
 
   private static final int LEVEL0_SLOWDOWN_FILES = 32;
   private static final int LEVEL0_STOP_FILES = 48;
+  private static final int REWRITE_DELAY_SECONDS = 900;
   private static final long LEVEL_BASE_BYTES = 512 * MIB;
+
+  /** Without values, level 0 of {@code latest} has some 15 MB, and must not rewrite far more. */
+  private static final long KEYS_LEVEL_BASE_BYTES = 48 * MIB;
+
+  private static final int KEYS_LEVEL_RATIO = 5;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
 
   /** Enough for 512 GiB. A read of a file that is not open costs several reads of the disk. */
@@ -74,7 +82,6 @@ final class RocksSettings implements AutoCloseable {
   private static final long MAX_MANIFEST_BYTES = 4 * MIB;
   private static final long SYNC_EVERY_BYTES = MIB;
   private static final int CACHE_SHARD_BITS = 4;
-  private static final double CACHE_INDEX_SHARE = 0.25;
 
   private final Deque<RocksObject> owned = new ArrayDeque<>();
   private final Cache cache;
@@ -85,9 +92,10 @@ final class RocksSettings implements AutoCloseable {
 
   RocksSettings(RocksTuning tuning) {
     long cacheBytes = tuning.cacheBytes();
-    cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS, false, CACHE_INDEX_SHARE));
+    cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS));
     dbOptions = own(new DBOptions());
     safety(dbOptions);
+    dbOptions.setAllowMmapReads(tuning.mmapReads());
     pace(
         dbOptions,
         tuning.backgroundJobs(),
@@ -165,23 +173,16 @@ final class RocksSettings implements AutoCloseable {
   }
 
   private ColumnFamilyOptions family(Space space, CompressionType compression) {
-    boolean point =
-        switch (space) {
-          case LATEST, DEAD, TABLE, META -> true;
-          case HISTORY, BASE -> false;
-        };
+
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
-            .setBlockSize(point ? POINT_BLOCK_BYTES : WALK_BLOCK_BYTES)
+            .setBlockSize(BLOCK_BYTES)
             .setFormatVersion(BLOCK_FORMAT_VERSION)
-            .setCacheIndexAndFilterBlocks(true)
-            .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            .setPinL0FilterAndIndexBlocksInCache(true);
-    if (point) {
-      table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
-    }
-    ColumnFamilyOptions options = own(new ColumnFamilyOptions());
+            .setBlockRestartInterval(RESTART_ROWS);
+    table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
+    ColumnFamilyOptions options =
+        own(space == Space.HISTORY ? delayingRewrites() : new ColumnFamilyOptions());
     options
         .setTableFormatConfig(table)
         .setCompressionType(compression)
@@ -194,15 +195,33 @@ final class RocksSettings implements AutoCloseable {
         .setTargetFileSizeBase(TARGET_FILE_BYTES)
         .setLevelCompactionDynamicLevelBytes(true)
         .setForceConsistencyChecks(true);
-    if (space == Space.LATEST) {
-      // The upper levels hold a tenth of the data, and are rewritten soon.
+    if (space == Space.LATEST || space == Space.HISTORY) {
       options
-          .setCompressionType(CompressionType.NO_COMPRESSION)
-          .setBottommostCompressionType(compression)
           .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE)
           .setMemtableWholeKeyFiltering(true);
     }
+    if (space == Space.LATEST) {
+      // The upper levels hold a fifth of the data, and are rewritten soon.
+      options
+          .setMaxBytesForLevelBase(KEYS_LEVEL_BASE_BYTES)
+          .setMaxBytesForLevelMultiplier(KEYS_LEVEL_RATIO)
+          .setCompressionType(CompressionType.NO_COMPRESSION)
+          .setBottommostCompressionType(compression);
+    }
+    // These reads follow links, and so find their row.
+    options.setOptimizeFiltersForHits(space == Space.HISTORY || space == Space.BASE);
     return options;
+  }
+
+  /**
+   * RocksDB writes each file that has moved to its last level once more, only to clear its sequence
+   * numbers. The delay keeps that out of a burst of writes, and compaction removes most history
+   * before. RocksJava has no setter for it.
+   */
+  private static ColumnFamilyOptions delayingRewrites() {
+    Properties named = new Properties();
+    named.setProperty("bottommost_file_compaction_delay", Integer.toString(REWRITE_DELAY_SECONDS));
+    return ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named);
   }
 
   private <T extends RocksObject> T own(T object) {

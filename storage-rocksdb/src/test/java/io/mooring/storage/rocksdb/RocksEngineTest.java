@@ -10,13 +10,17 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.ValueLayout;
 import io.mooring.api.storage.tck.MvccEngineTck;
 import java.nio.file.Path;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** The conformance kit. A crash is simulated by closing RocksDB without a flush. */
+/**
+ * The conformance kit. A crash is simulated by closing RocksDB without a flush. Stores begin to
+ * separate their values at ten keys.
+ */
 class RocksEngineTest extends MvccEngineTck {
 
   private static final long NATIVE_BYTES = 16 << 20;
@@ -43,7 +47,12 @@ class RocksEngineTest extends MvccEngineTck {
         RocksStore store =
             RocksStore.open(config.directory(), RocksTuning.of(NATIVE_BYTES), FLUSH_BYTES);
         MvccEngine engine =
-            OrderedEngine.open(name(), config, OrderedProfile.lazy(HEAP_BYTES, HEAP_BYTES), store);
+            OrderedEngine.open(
+                name(),
+                config,
+                OrderedProfile.lazy(HEAP_BYTES, HEAP_BYTES),
+                ValueLayout.separateFrom(10, 0),
+                store);
         stores.put(engine, store);
         return engine;
       }

@@ -25,14 +25,22 @@ class RocksOptionsTest {
   @Test
   void optionsMayChangeFromOneStartToTheNext() throws IOException {
     TckStore store;
-    try (MvccEngine engine = open(Map.of("compression", "zstd", "background-jobs", "5"))) {
-      assertThat(recorded()).contains(" compression=kZSTD\n", " max_background_jobs=5\n");
+    try (MvccEngine engine =
+        open(Map.of("compression", "zstd", "background-jobs", "5", "mmap-reads", "false"))) {
+      assertThat(recorded())
+          .contains(
+              " compression=kZSTD\n", " max_background_jobs=5\n", " allow_mmap_reads=false\n");
       store = new TckStore(engine, new ReferenceModel());
       store.put("key", "value".repeat(1000)).commit();
       engine.sync();
     }
     try (MvccEngine engine = open(Map.of("compression", "none"))) {
-      assertThat(recorded()).contains(" compression=kNoCompression\n", " max_background_jobs=2\n");
+      assertThat(recorded())
+          .contains(
+              " compression=kNoCompression\n",
+              " max_background_jobs=2\n",
+              " allow_mmap_reads=true\n",
+              " bottommost_file_compaction_delay=900\n");
       store.reopened(engine);
       assertThat(engine.state().keyCount()).isOne();
       TckAssertions.assertEqualsModel(engine, store.model());
@@ -43,6 +51,13 @@ class RocksOptionsTest {
   void theBlockCacheHasTheSizeThatIsSet() {
     EngineConfig config = config(Map.of("block-cache-bytes", "3GiB"));
     assertThat(RocksTuning.of(1).with(config).cacheBytes()).isEqualTo(3L << 30);
+  }
+
+  @Test
+  void aStoreThatExceedsTheMemoryIsNotMapped() throws IOException {
+    Files.write(directory.resolve("000001.sst"), new byte[3_000]);
+    EngineConfig small = EngineConfig.of(directory, failure -> {}, new PinRegistry(), 0, 1_000);
+    assertThat(RocksTuning.of(1).with(small).mmapReads()).isFalse();
   }
 
   private EngineConfig config(Map<String, String> options) {

@@ -100,6 +100,37 @@ class StoredDataIT {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"FIRST_FORMAT, lmdb", "FIRST_PROTOCOL, rocksdb"})
+  void aDataDirectoryMigratesToSeparateValues(Release release, String engine) {
+    List<String> old = release.command(temp);
+    List<String> separating = new ArrayList<>(ServerProcess.javaCommand());
+    separating.add("--engine-option=value-layout=separate");
+    Path data = temp.resolve("data");
+    Map<String, Object> answers = null;
+    for (List<String> program : List.of(old, separating, separating)) {
+      try (ServerProcess server = start(program, data, engine);
+          RawClient client = new RawClient(clientPort)) {
+        if (answers != null) {
+          assertThat(answers(client)).isEqualTo(answers);
+        }
+        write(client);
+        answers = answers(client);
+        server.sigterm();
+        assertThat(server.awaitEnd()).isZero();
+      }
+    }
+
+    try (ServerProcess refused = launch(old, data, engine)) {
+      assertThat(refused.awaitEnd()).isOne();
+      assertThat(refused.output()).contains("was written in format 3");
+    }
+    try (ServerProcess server = start(ServerProcess.javaCommand(), data, engine);
+        RawClient client = new RawClient(server.clientPort())) {
+      assertThat(answers(client)).isEqualTo(answers);
+    }
+  }
+
   @Test
   void usersAndABackupOpenWhole() {
     List<String> old = Release.FIRST_PROTOCOL.command(temp);
@@ -212,6 +243,10 @@ class StoredDataIT {
   }
 
   private ServerProcess start(List<String> program, Path data, String engine) {
+    return launch(program, data, engine).whenReady("ready to serve client requests");
+  }
+
+  private ServerProcess launch(List<String> program, Path data, String engine) {
     List<String> command = new ArrayList<>(program);
     command.addAll(
         List.of(
@@ -220,8 +255,7 @@ class StoredDataIT {
             "--listen-client-urls=" + ServerProcess.url(clientPort),
             "--advertise-client-urls=" + ServerProcess.url(clientPort),
             "--listen-peer-urls=" + ServerProcess.url(peerPort)));
-    return ServerProcess.run(command, Map.of(), clientPort)
-        .whenReady("ready to serve client requests");
+    return ServerProcess.run(command, Map.of(), clientPort);
   }
 
   private static void run(List<String> program, String... arguments) {

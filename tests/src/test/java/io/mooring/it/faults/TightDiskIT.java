@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Members whose disks hold their state, but neither its tombstones nor a second state. The tests
@@ -61,10 +61,12 @@ class TightDiskIT {
   private int deleted;
 
   @ParameterizedTest
-  @ValueSource(strings = {"lmdb", "rocksdb", "memory"})
+  @CsvSource({"lmdb, inline", "lmdb, separate", "rocksdb, inline", "rocksdb, separate", "memory,"})
   @Covers({"S20", "F13"})
-  void theAdviceOfARefusedDeleteEndsTheAlarm(String engine) throws Exception {
-    try (ServerCluster cluster = ServerCluster.start(temp, List.of(onSmallDisk(0, engine)));
+  void theAdviceOfARefusedDeleteEndsTheAlarm(String engine, String layout) throws Exception {
+    String[] flags =
+        layout == null ? new String[0] : new String[] {"--engine-option=value-layout=" + layout};
+    try (ServerCluster cluster = ServerCluster.start(temp, List.of(onSmallDisk(0, engine, flags)));
         RawClient client = new RawClient(cluster.clientPorts().get(0))) {
       assertThat(putKeys(client, MOST_KEYS).getDescription()).endsWith("database space exceeded");
       assertThat(deleteBelow(client, stored).status().getDescription()).containsPattern(ADVICE);
@@ -119,10 +121,11 @@ class TightDiskIT {
     }
   }
 
-  private Program onSmallDisk(int member, String engine) throws Exception {
+  private Program onSmallDisk(int member, String engine, String... flags) throws Exception {
     Path disk = Files.createDirectory(temp.resolve("m" + member));
     assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
-    return new Program(engine, SmallDisk.around(disk, "320m", Program.mooring(engine).command()));
+    return new Program(
+        engine, SmallDisk.around(disk, "320m", Program.mooring(engine, flags).command()));
   }
 
   /** Waits until a log has left its small first segment, and has allocated the third one. */

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backlog {
 
+  private static final int FLUSH_PART = 2;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition spaceFreed = lock.newCondition();
   private final Condition workAdded = lock.newCondition();
@@ -39,6 +41,11 @@ final class Backlog {
   private long addedSequence;
   private long writtenSequence;
   private volatile long durableIndex;
+
+  /** What the writer has taken since it was last told to flush. */
+  private long unflushedBytes;
+
+  private long flushedIndex;
   private boolean urgent;
   private boolean closing;
 
@@ -71,6 +78,7 @@ final class Backlog {
     this.readyBytes = profile.transactionBytes() / 2;
     this.durableIndex = durableIndex;
     this.addedIndex = durableIndex;
+    this.flushedIndex = durableIndex;
   }
 
   /** Adds a commit. Waits while the backlog is full. Apply thread. */
@@ -128,7 +136,7 @@ final class Backlog {
    * @param waitNs how long to wait for commits, and for more of them to share the transaction; 0
    *     not to wait
    * @return whether the store should start a flush now: a thread is waiting, or half of the limit
-   *     is not durable yet
+   *     has been written since the last one began
    */
   boolean take(int maxRows, long maxTakenBytes, long waitNs, List<PendingCommit> taken) {
     lock.lock();
@@ -154,8 +162,15 @@ final class Backlog {
       }
       waitingRows -= rows;
       waitingBytes -= bytes;
+      unflushedBytes += bytes;
       boolean flushSoon =
-          urgent || notDurableBytes > maxBytes / 2 || addedIndex - durableIndex > maxEntries / 2;
+          urgent
+              || unflushedBytes > maxBytes / FLUSH_PART
+              || addedIndex - flushedIndex > maxEntries / FLUSH_PART;
+      if (flushSoon) {
+        unflushedBytes = 0;
+        flushedIndex = addedIndex;
+      }
       if (waiting.isEmpty()) {
         urgent = false;
       }

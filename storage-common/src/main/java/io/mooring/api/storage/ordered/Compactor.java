@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes history that compaction has made unreadable. It works in small slices inside the writer's
@@ -22,6 +23,11 @@ import java.util.function.LongSupplier;
  *   <li>{@code SWEEP}: remove rows of base that were last stamped for an earlier target.
  * </ol>
  *
+ * <p>A store with {@linkplain ValueLayout separate values} needs the history's rows of all live
+ * versions, and has the one phase {@code PRUNE} instead: walk the history from the last target
+ * through C, and delete what each change replaced, and the tombstones below C. Its stored progress
+ * says only what is counted; after a crash the walk begins again, over the rows that are left.
+ *
  * <p>The target is the compact revision, limited by the lowest pin and by what is merged into
  * {@code latest}, since a start replays the history above that.
  */
@@ -32,7 +38,8 @@ final class Compactor {
     IDLE(0),
     COPY(1),
     TRUNCATE(2),
-    SWEEP(3);
+    SWEEP(3),
+    PRUNE(4);
 
     private final int number;
 
@@ -54,11 +61,22 @@ final class Compactor {
   private static final int MAX_SLICE_RECORDS = 20_000;
   private static final long SLICE_NS = 10_000_000;
 
+  /**
+   * Pages that a slice prunes without new puts. LMDB copies each, and reuses it two transactions
+   * later; that must fit into what a full disk has left.
+   */
+  private static final int PRUNE_PAGES = 384;
+
   private final OrderedStore store;
   private final StoreMeta meta;
   private final RecordCodec codec;
   private final VersionSlot slot = new VersionSlot();
   private final LongSupplier clock;
+  private final PruneQueue pruned = new PruneQueue();
+
+  /** Where the walk of {@code PRUNE} continues; null at its beginning. */
+  private byte @Nullable [] pruneFrom;
+
   private int sliceRecords = 1000;
   private long removedVersions;
 
@@ -80,8 +98,21 @@ final class Compactor {
   long removedBelow() {
     return switch (phase()) {
       case IDLE, COPY -> meta.historyFrom;
-      case TRUNCATE, SWEEP -> meta.compactTarget;
+      case TRUNCATE, SWEEP, PRUNE -> meta.compactTarget;
     };
+  }
+
+  /** The main revision below which not even the live versions are in the history. */
+  long truncatedBelow() {
+    return meta.separating ? meta.truncatedBelow : Math.max(removedBelow(), meta.historyFrom);
+  }
+
+  /** Lets {@code latest} refer to the history from now on, unless a truncation is under way. */
+  void stopTruncating() {
+    if (phase() == Phase.IDLE) {
+      meta.truncatedBelow = meta.historyFrom;
+      meta.separating = true;
+    }
   }
 
   /** Versions removed since the start, tombstones included; a crash may repeat some. */
@@ -97,7 +128,11 @@ final class Compactor {
   /** Starts working towards a target. Only when idle. */
   void begin(long target) {
     meta.compactTarget = target;
-    enter(Phase.COPY, target, Integer.MAX_VALUE);
+    if (meta.separating) {
+      enter(Phase.PRUNE, 0, 0);
+    } else {
+      enter(Phase.COPY, target, Integer.MAX_VALUE);
+    }
   }
 
   private void enter(Phase phase, long main, long sub) {
@@ -106,8 +141,12 @@ final class Compactor {
     meta.compactSub = sub;
   }
 
-  /** Does one limited slice in a transaction, before the transaction appends anything. */
-  void slice(StoreTxn txn) {
+  /**
+   * Does one limited slice in a transaction, before the transaction appends anything.
+   *
+   * @param newPuts how many puts it will append
+   */
+  void slice(StoreTxn txn, int newPuts) {
     long startNs = clock.getAsLong();
     int done;
     try (StoreView view = store.view()) {
@@ -117,6 +156,7 @@ final class Compactor {
             case COPY -> copy(view, txn);
             case TRUNCATE -> truncate(view, txn);
             case SWEEP -> sweep(view, txn);
+            case PRUNE -> prune(view, txn, newPuts);
           };
     }
     if (done == sliceRecords) {
@@ -140,8 +180,7 @@ final class Compactor {
       while (hasRow && done < sliceRecords) {
         codec.decode(history.value(), slot);
         RecordCodec.decodeLinks(slot);
-        boolean replaces = slot.version != 1 && slot.previousMain != 0;
-        if (replaces && slot.previousMain < meta.compactTarget) {
+        if (replacesBelowTarget()) {
           needed.add(RevisionKey.of(slot.previousMain, slot.previousSub));
         }
         meta.compactMain = slot.main;
@@ -238,6 +277,62 @@ final class Compactor {
       slot.main = main;
       slot.sub = sub;
     }
+  }
+
+  /** Returns the number of records that it has walked. */
+  private int prune(StoreView view, StoreTxn txn, int newPuts) {
+    // Each put must be walked and pruned in its turn. As 1/4 + 2/3 < 1, pruning outruns the puts.
+    int limit = Math.max(sliceRecords, 4 * newPuts);
+    int pages = Math.max(PRUNE_PAGES, newPuts * 3 / 2);
+    if (pruned.isDraining()) {
+      pruned.drain(txn, meta.truncatedBelow, pages);
+      return 0;
+    }
+    int done = 0;
+    try (StoreCursor history = view.cursor(Space.HISTORY)) {
+      boolean hasRow =
+          history.seek(pruneFrom == null ? RevisionKey.floor(meta.historyFrom) : pruneFrom);
+      for (; hasRow; hasRow = history.next()) {
+        codec.decode(history.value(), slot);
+        if (slot.main > meta.compactTarget) {
+          break;
+        }
+        pruneFrom = RevisionKey.of(slot.main, slot.sub + 1);
+        collect(view, txn);
+        if (++done == limit || pruned.isDraining()) {
+          return done;
+        }
+      }
+    }
+    pruned.drain(txn, meta.truncatedBelow, pages);
+    if (!pruned.isDraining()) {
+      pruneFrom = null;
+      meta.historyFrom = meta.compactTarget;
+      meta.countedThrough = meta.compactTarget;
+      enter(Phase.IDLE, 0, 0);
+    }
+    return done;
+  }
+
+  /** Queues what the change in the slot makes unreadable at the target, and counts it once. */
+  private void collect(StoreView view, StoreTxn txn) {
+    RecordCodec.decodeLinks(slot);
+    if (replacesBelowTarget()) {
+      pruned.add(slot.previousMain, slot.previousSub);
+    }
+    if (slot.tombstone() && slot.main < meta.compactTarget) {
+      pruned.add(slot.main, slot.sub);
+    }
+    if (slot.main > meta.compactMain
+        || (slot.main == meta.compactMain && slot.sub > meta.compactSub)) {
+      meta.compactMain = slot.main;
+      meta.compactSub = slot.sub;
+      count(view, txn);
+    }
+  }
+
+  private boolean replacesBelowTarget() {
+    return slot.version != 1 && slot.previousMain != 0 && slot.previousMain < meta.compactTarget;
   }
 
   private int sweep(StoreView view, StoreTxn txn) {

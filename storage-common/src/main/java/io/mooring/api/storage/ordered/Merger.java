@@ -51,6 +51,7 @@ final class Merger {
   private static final int LONGEST_PASS = 3;
 
   private final OrderedProfile profile;
+  private final ValueLayout layout;
   private final StoreMeta meta;
   private final RecordCodec codec;
   private final Supplier<PersistentTree<Row>> overlay;
@@ -75,10 +76,12 @@ final class Merger {
    */
   Merger(
       OrderedProfile profile,
+      ValueLayout layout,
       StoreMeta meta,
       RecordCodec codec,
       Supplier<PersistentTree<Row>> overlay) {
     this.profile = profile;
+    this.layout = layout;
     this.meta = meta;
     this.codec = codec;
     this.overlay = overlay;
@@ -264,7 +267,8 @@ final class Merger {
   }
 
   private void write(StoreTxn txn, Row row) {
-    ByteBuffer record = codec.encode(row, false, 0);
+    boolean separate = !row.tombstone() && layout.separates(meta, row);
+    ByteBuffer record = separate ? codec.encodeReference(row) : codec.encode(row, false, 0);
     if (row.tombstone()) {
       txn.delete(Space.LATEST, row.key);
       txn.put(Space.DEAD, row.key, record);

@@ -278,7 +278,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     if (cachedNewest == null || !Arrays.equals(cachedNewest.key, key)) {
       Row next = walked.peek();
       boolean isNext = next != null && Arrays.equals(next.key, key);
-      cachedNewest = isNext ? walked.remove() : engine.newest().get(key);
+      cachedNewest = isNext ? walked.remove() : null;
     }
     return cachedNewest;
   }
@@ -298,16 +298,22 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   @Override
   @Nullable ByteBuffer storedLatest(byte[] key) {
-    StoreView store = view();
     if (engine.filter().excludes(key)) {
       return null;
     }
-    long beganNs = System.nanoTime();
-    ByteBuffer stored = store.get(Space.LATEST, key);
-    engine.batchRead(System.nanoTime() - beganNs);
+    ByteBuffer stored = stored(Space.LATEST, key);
     if (stored == null) {
       engine.filter().missed();
     }
+    return stored;
+  }
+
+  @Override
+  @Nullable ByteBuffer stored(Space space, byte[] key) {
+    StoreView store = view();
+    long beganNs = System.nanoTime();
+    ByteBuffer stored = store.get(space, key);
+    engine.batchRead(System.nanoTime() - beganNs);
     return stored;
   }
 
@@ -318,7 +324,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   @Override
   void seen(Row row) {
-    engine.newest().putMissed(row);
+
     if (!row.tombstone()) {
       cachedNewest = row; // the put that follows needs it again
     }

@@ -82,7 +82,7 @@ public final class OrderedEngine implements MvccEngine {
 
   // The following fields belong to the apply thread.
   private final RecordCodec applyCodec;
-  private final NewestCache newest;
+
   private final KeyFilter filter;
   private final SlabAllocator slabs;
   private final Trimmer trimmer;
@@ -106,6 +106,7 @@ public final class OrderedEngine implements MvccEngine {
       String name,
       EngineConfig config,
       OrderedProfile profile,
+      ValueLayout layout,
       OrderedStore store,
       StoreRecovery recovery,
       boolean ownThread) {
@@ -121,11 +122,10 @@ public final class OrderedEngine implements MvccEngine {
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
-    cache = new RowCache(profile.heapCacheBytes() / 8);
-    newest = new NewestCache(profile.heapCacheBytes() / 8 * 5);
+    cache = new RowCache(profile.heapCacheBytes() / 4);
     filter = new KeyFilter(profile.heapCacheBytes() / 4, profile.partKeys());
     slabs = recovery.slabs();
-    trimmer = new Trimmer(slabs, newest);
+    trimmer = new Trimmer(slabs);
     heap = recovery.heap();
     writerOverlay = heap.overlay();
     reportedIndex = meta.appliedIndex;
@@ -138,7 +138,9 @@ public final class OrderedEngine implements MvccEngine {
             profile,
             meta.appliedIndex,
             ownThread ? null : this::write);
-    writer = new StoreWriter(this, config, profile, store, backlog, meta, ownThread);
+    writer =
+        new StoreWriter(
+            this, config, profile, layout.forStore(meta), store, backlog, meta, ownThread);
   }
 
   /**
@@ -150,7 +152,19 @@ public final class OrderedEngine implements MvccEngine {
    */
   public static OrderedEngine open(
       String name, EngineConfig config, OrderedProfile profile, OrderedStore store) {
-    return open(name, config, profile, store, true);
+    return open(name, config, profile, ValueLayout.INLINE, store);
+  }
+
+  /**
+   * Opens an engine with a writer thread, and with a layout other than {@link ValueLayout#INLINE}.
+   */
+  public static OrderedEngine open(
+      String name,
+      EngineConfig config,
+      OrderedProfile profile,
+      ValueLayout layout,
+      OrderedStore store) {
+    return open(name, config, profile, layout, store, true);
   }
 
   /**
@@ -159,20 +173,32 @@ public final class OrderedEngine implements MvccEngine {
    */
   public static OrderedEngine openWithoutThread(
       String name, EngineConfig config, OrderedProfile profile, OrderedStore store) {
-    return open(name, config, profile, store, false);
+    return openWithoutThread(name, config, profile, ValueLayout.INLINE, store);
+  }
+
+  /** Opens an engine without a thread, and with a layout other than {@link ValueLayout#INLINE}. */
+  public static OrderedEngine openWithoutThread(
+      String name,
+      EngineConfig config,
+      OrderedProfile profile,
+      ValueLayout layout,
+      OrderedStore store) {
+    return open(name, config, profile, layout, store, false);
   }
 
   private static OrderedEngine open(
       String name,
       EngineConfig config,
       OrderedProfile profile,
+      ValueLayout layout,
       OrderedStore store,
       boolean ownThread) {
     try {
       StoreRecovery recovery =
           StoreRecovery.of(
               store, config.directory().toString(), profile.slabBytes(), profile.partKeys());
-      OrderedEngine engine = new OrderedEngine(name, config, profile, store, recovery, ownThread);
+      OrderedEngine engine =
+          new OrderedEngine(name, config, profile, layout, store, recovery, ownThread);
       store.listen(
           new OrderedStore.Listener() {
             @Override
@@ -472,8 +498,7 @@ public final class OrderedEngine implements MvccEngine {
       sync(); // so that the log can be truncated
     }
     // The store has each live version up to twice, and writes both before it deletes old files.
-    // What
-    // an open snapshot can read stays on the disk, too.
+    // What an open snapshot can read stays on the disk, too.
     if (heap.state().logicalBytes() < freeBytes / 4 && openSnapshots.get() == 0) {
       store.compact();
     }
@@ -492,7 +517,6 @@ public final class OrderedEngine implements MvccEngine {
         notDurableBytes
             + writer.overlayBytes()
             + cache.usedBytes()
-            + newest.usedBytes()
             + filter.usedBytes()
             + sizes.cacheBytes(),
         backlog.notDurableCommits(),
@@ -539,11 +563,6 @@ public final class OrderedEngine implements MvccEngine {
   /** Holds the records of new rows. Apply thread. */
   SlabAllocator slabs() {
     return slabs;
-  }
-
-  /** Descriptions of newest versions. Apply thread. */
-  NewestCache newest() {
-    return newest;
   }
 
   /** Tells which keys do not exist. Apply thread. */

@@ -39,8 +39,8 @@ public record OrderedProfile(
   private static final long MIB = 1 << 20;
 
   /**
-   * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}.
-   * Most of this cache is direct memory, of which the JVM allows as much as it has heap.
+   * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}. A
+   * quarter of it is the limit of the cache of rows, and another that of the filter of keys.
    */
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(

@@ -122,6 +122,10 @@ abstract class ReadCursor implements ChangeCursor {
     }
     try {
       reads.view();
+      if (slot.reference) {
+        reads.fetchPayload(slot);
+        slot.detach(reads.codec); // the caller may keep it during other reads of the snapshot
+      }
       return slot.payloadInPlace(reads.codec);
     } catch (EngineException e) {
       throw engine.reportFault(e);

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  *          | per ancestor, to the end: main - its main, its sub, its level
  * </pre>
  *
+ * <p>A REFERENCE in {@code latest} ends after the payload length: its payload is in {@code history}
+ * under the same revision. It has the varints main and (main - create) for the two fixed numbers.
+ *
  * <p>Links are decoded only when a read follows them; a list of newest versions skips them.
  *
  * <p>The record contains the key only where the key of the store row is a different one; otherwise
@@ -35,7 +38,8 @@ final class RecordCodec {
 
   private static final int FORM_LEASE = 1;
   private static final int FORM_LARGE = 2;
-  private static final int FORM_KNOWN = FORM_LEASE | FORM_LARGE;
+  private static final int FORM_REFERENCE = 4;
+  private static final int FORM_KNOWN = FORM_LEASE | FORM_LARGE | FORM_REFERENCE;
 
   private static final int FORM_AT = Integer.BYTES;
   private static final int MAIN_AT = FORM_AT + 1;
@@ -89,12 +93,7 @@ final class RecordCodec {
     to.put((byte) ((row.leaseId != 0 ? FORM_LEASE : 0) | (large ? FORM_LARGE : 0)));
     to.putLong(row.main);
     to.putLong(row.createRevision);
-    putVarint(to, row.sub);
-    putVarint(to, row.version);
-    if (row.leaseId != 0) {
-      to.putLong(row.leaseId);
-    }
-    encodeLinks(to, row.main, links);
+    encodeDescription(to, row, links);
     putVarint(to, keyInside ? row.key.length : 0);
     if (keyInside) {
       to.put(row.key);
@@ -119,6 +118,31 @@ final class RecordCodec {
     to.limit(end);
     to.putInt(prefixBytes, (int) crc.getValue());
     return to.position(0);
+  }
+
+  /** Encodes a version without key and payload, for {@code latest}. Valid until the next call. */
+  ByteBuffer encodeReference(Row row) {
+    Links links = row.links();
+    ByteBuffer to = buffer(FIXED_BYTES_MAX + links.ancestors.length / 2 * ANCESTOR_BYTES_MAX);
+    to.position(FORM_AT).put((byte) (FORM_REFERENCE | (row.leaseId != 0 ? FORM_LEASE : 0)));
+    putVarint(to, row.main);
+    putVarint(to, row.main - row.createRevision);
+    encodeDescription(to, row, links);
+    putVarint(to, 0);
+    putVarint(to, row.payloadLength);
+    crc.reset();
+    crc.update(row.key);
+    crc.update(to.flip().position(FORM_AT));
+    return to.putInt(0, (int) crc.getValue()).position(0);
+  }
+
+  private void encodeDescription(ByteBuffer to, Row row, Links links) {
+    putVarint(to, row.sub);
+    putVarint(to, row.version);
+    if (row.leaseId != 0) {
+      to.putLong(row.leaseId);
+    }
+    encodeLinks(to, row.main, links);
   }
 
   /** Copies the record of a row in a slab. That record contains the key. */
@@ -232,9 +256,16 @@ final class RecordCodec {
       int stored = record.getInt(start);
       int form = record.get(start + FORM_AT);
       slot.row = null;
-      slot.main = record.getLong(start + MAIN_AT);
-      slot.createRevision = record.getLong(start + CREATE_AT);
-      at = start + SUB_AT;
+      slot.reference = (form & FORM_REFERENCE) != 0;
+      if (slot.reference) {
+        at = start + MAIN_AT;
+        slot.main = varint(record);
+        slot.createRevision = slot.main - varint(record);
+      } else {
+        slot.main = record.getLong(start + MAIN_AT);
+        slot.createRevision = record.getLong(start + CREATE_AT);
+        at = start + SUB_AT;
+      }
       slot.sub = (int) varint(record);
       slot.version = varint(record);
       slot.leaseId = 0;
@@ -257,7 +288,7 @@ final class RecordCodec {
       }
       slot.payloadHolder = record;
       slot.payloadOffset = at;
-      int end = slot.payloadOffset + slot.payloadLength;
+      int end = slot.payloadOffset + (slot.reference ? 0 : slot.payloadLength);
       if (end != record.limit() || (form & ~FORM_KNOWN) != 0) {
         throw damaged("has a wrong length or form", null);
       }

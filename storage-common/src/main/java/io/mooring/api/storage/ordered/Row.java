@@ -25,7 +25,7 @@ final class Row extends HeapRow {
   /** Null when the row is in a slab, and when only the description of the version was read. */
   private final byte @Nullable [] payload;
 
-  /** Null when the row is in a slab. */
+  /** Null when they must be read from the slab. */
   private final @Nullable Links links;
 
   final SlabAllocator.@Nullable Slab slab;
@@ -89,7 +89,7 @@ final class Row extends HeapRow {
     payloadLength = described.payloadLength;
     deadBefore = described.deadBefore;
     payload = null;
-    links = null;
+    links = described.links == Links.NONE ? Links.NONE : null;
     this.slab = slab;
     this.recordOffset = recordOffset;
     this.recordLength = recordLength;
@@ -130,7 +130,7 @@ final class Row extends HeapRow {
   /** The links. For a row in a slab they are decoded on each call. */
   Links links() {
     SlabAllocator.Slab from = slab;
-    if (from != null) {
+    if (from != null && links == null) {
       return RecordCodec.linksOf(from.view, recordOffset, main);
     }
     Links own = links;
@@ -143,7 +143,7 @@ final class Row extends HeapRow {
   /** Main revision of the previous change of the key, 0 for none. Cheaper than {@link #links}. */
   long previousMain() {
     SlabAllocator.Slab from = slab;
-    return from == null
+    return from == null || links != null
         ? links().previousMain
         : RecordCodec.previousMainOf(from.view, recordOffset, main);
   }

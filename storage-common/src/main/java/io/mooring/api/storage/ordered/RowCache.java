@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class RowCache {
 
-  /** Assumed average size of an entry; determines the number of slots. */
-  private static final int EXPECTED_ENTRY_BYTES = 512;
+  /** Several slots for each entry of the usual size, so that few keys share one. */
+  private static final int BYTES_PER_SLOT = 128;
+
+  /** Slots that one offer may clear to make space. */
+  private static final int EVICTION_SLOTS = 64;
 
   /** Larger rows are not cached: they would evict too many others. */
   private static final int LARGEST_ROW_BYTES = 16 << 10;
@@ -44,7 +47,7 @@ final class RowCache {
 
   RowCache(long maxBytes) {
     this.maxBytes = maxBytes;
-    int slots = (int) Math.min(1 << 20, Math.max(64, maxBytes / EXPECTED_ENTRY_BYTES));
+    int slots = (int) Math.min(1 << 20, Math.max(64, maxBytes / BYTES_PER_SLOT));
     int size = Integer.highestOneBit(slots);
     entries = new AtomicReferenceArray<>(size);
     changedMain = new AtomicLongArray(size);
@@ -70,8 +73,8 @@ final class RowCache {
     int slot = hash & mask;
     int before = missedHash[slot];
     missedHash[slot] = hash;
-    // A slot that has never had a miss has nothing to lose.
-    return before == hash || before == 0;
+    // A cache that is nearly empty has nothing to lose.
+    return before == hash || (before == 0 && usedBytes.get() < maxBytes / 4);
   }
 
   /**
@@ -85,10 +88,11 @@ final class RowCache {
     if (bytes > LARGEST_ROW_BYTES || changedMain.get(slot) > asOfMain) {
       return;
     }
-    Entry old = entries.get(slot);
-    int oldBytes = old == null ? 0 : bytes(old.row);
-    if (bytes > oldBytes && usedBytes.get() + bytes - oldBytes > maxBytes) {
-      return;
+    for (int i = 0; usedBytes.get() + bytes > maxBytes; i++) {
+      if (i == EVICTION_SLOTS) {
+        return;
+      }
+      evict((slot + i) & mask);
     }
     Entry displaced = entries.getAndSet(slot, new Entry(row, asOfMain));
     usedBytes.addAndGet(bytes - (displaced == null ? 0 : bytes(displaced.row)));
@@ -98,6 +102,10 @@ final class RowCache {
   void changed(byte[] key, long main) {
     int slot = slot(key);
     changedMain.set(slot, main);
+    evict(slot);
+  }
+
+  private void evict(int slot) {
     if (entries.get(slot) != null) {
       Entry displaced = entries.getAndSet(slot, null);
       usedBytes.addAndGet(displaced == null ? 0 : -bytes(displaced.row));

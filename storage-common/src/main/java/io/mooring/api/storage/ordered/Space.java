@@ -15,7 +15,7 @@ public enum Space {
   META("meta", true),
   /**
    * Revision to change record. New rows are appended at the end; compaction removes rows at the
-   * front.
+   * front, or single ones anywhere if values are {@linkplain ValueLayout separate}.
    */
   HISTORY("history", true),
   /**
@@ -23,7 +23,7 @@ public enum Space {
    * revision.
    */
   BASE("base", true),
-  /** User key to its newest version, including the payload. Contains only keys that exist. */
+  /** User key to its newest version, including an inline payload. Contains only keys that exist. */
   LATEST("latest", false),
   /** User key to its tombstone, as long as earlier versions of the key can be read. */
   DEAD("dead", false),

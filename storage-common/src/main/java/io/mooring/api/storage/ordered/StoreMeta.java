@@ -12,13 +12,19 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  *   | crc 4 | format 4 | numbers 8 each, in the order of the fields below
- *   | pass position length 4 | pass position | checkpoints: last pass | current pass |
+ *   | pass position length 4 | pass position | checkpoints: last pass | current pass
+ *   | format 3: truncated below 8 |
  * </pre>
  */
 final class StoreMeta {
 
-  /** Version of the stored format of this whole package. */
-  static final int FORMAT_VERSION = 2;
+  /**
+   * Version of the stored format of this whole package, for a store that is {@link #separating}.
+   */
+  static final int FORMAT_VERSION = 3;
+
+  /** Any other store keeps this format, which older releases can open. */
+  static final int INLINE_FORMAT_VERSION = 2;
 
   static final byte[] KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
@@ -48,7 +54,7 @@ final class StoreMeta {
 
   /**
    * The history is complete from this main revision; below it there are only the rows of {@code
-   * BASE}.
+   * BASE}, and those that pruning has left.
    */
   long historyFrom;
 
@@ -90,6 +96,15 @@ final class StoreMeta {
 
   /** {@link #historyWeight} at {@link #passFrom}. */
   long passWeight;
+
+  /**
+   * Whether {@code latest} may refer to values in the history, so that compaction must prune the
+   * history instead of truncating it. It never becomes false again.
+   */
+  boolean separating;
+
+  /** Once {@link #separating}: the history has no row below this main revision. */
+  long truncatedBelow;
 
   /** The last key that the current pass has merged. */
   byte[] passPosition = Row.NO_BYTES;
@@ -143,15 +158,18 @@ final class StoreMeta {
   /** Writes the record into a transaction, using the buffer of the codec. */
   void write(StoreTxn txn, RecordCodec codec) {
     int bytes = FIXED_BYTES + Integer.BYTES + passPosition.length;
-    bytes += lastPassCheckpoints.storedBytes() + checkpoints.storedBytes();
+    bytes += lastPassCheckpoints.storedBytes() + checkpoints.storedBytes() + Long.BYTES;
     ByteBuffer out = codec.buffer(bytes);
-    out.putInt(0).putInt(FORMAT_VERSION);
+    out.putInt(0).putInt(separating ? FORMAT_VERSION : INLINE_FORMAT_VERSION);
     for (long number : numbers()) {
       out.putLong(number);
     }
     out.putInt(passPosition.length).put(passPosition);
     lastPassCheckpoints.write(out);
     checkpoints.write(out);
+    if (separating) {
+      out.putLong(truncatedBelow);
+    }
     out.flip();
     out.putInt(0, checksum(out));
     txn.put(Space.META, KEY, out);
@@ -168,7 +186,7 @@ final class StoreMeta {
       throw damaged(where);
     }
     int format = in.getInt(in.position() + Integer.BYTES);
-    if (format != FORMAT_VERSION) {
+    if (format != FORMAT_VERSION && format != INLINE_FORMAT_VERSION) {
       boolean newer = format > FORMAT_VERSION;
       throw new EngineException(
           EngineException.Kind.INCOMPATIBLE,
@@ -190,6 +208,10 @@ final class StoreMeta {
     in.get(meta.passPosition);
     meta.lastPassCheckpoints.read(in);
     meta.checkpoints.read(in);
+    if (format == FORMAT_VERSION) {
+      meta.separating = true;
+      meta.truncatedBelow = in.getLong();
+    }
     return meta;
   }
 

@@ -67,7 +67,12 @@ abstract class StoreReads implements VersionReader {
 
   /** Reads the record of a key from {@code latest}. */
   @Nullable ByteBuffer storedLatest(byte[] key) {
-    return view().get(Space.LATEST, key);
+    return stored(Space.LATEST, key);
+  }
+
+  /** Reads a record that a get needs. */
+  @Nullable ByteBuffer stored(Space space, byte[] key) {
+    return view().get(space, key);
   }
 
   /** Called when the store has returned the newest change of a key, so that it can be cached. */
@@ -141,8 +146,11 @@ abstract class StoreReads implements VersionReader {
       }
     }
     codec.decode(ByteBuffer.wrap(key), stored, slot);
+    if (slot.reference && withPayload && slot.main <= atRevision) {
+      fetchPayload(slot);
+    }
     if (slot.main <= newestMain() && !slot.tombstone() && wantsToSee(key)) {
-      seen(slot.toRow(key.clone(), withPayload, false, codec));
+      seen(slot.toRow(key.clone(), withPayload && !slot.reference, false, codec));
     }
     return true;
   }
@@ -202,6 +210,18 @@ abstract class StoreReads implements VersionReader {
     return !slot.tombstone();
   }
 
+  /** Replaces the reference in a slot by its whole record, borrowed until the view's next get. */
+  final void fetchPayload(VersionSlot slot) {
+    long main = slot.main;
+    int sub = slot.sub;
+    ByteBuffer stored = stored(Space.HISTORY, RevisionKey.of(main, sub));
+    if (stored == null) {
+      throw codec.damaged("at revision " + main + "." + sub + " is missing", null);
+    }
+    codec.decode(stored, slot);
+    checkRevision(slot, main, sub);
+  }
+
   /** Reads a change by its revision, from the heap or the store. */
   private void load(byte[] key, long main, int sub, VersionSlot slot) {
     Row row = tail().find(main, sub);
@@ -216,6 +236,10 @@ abstract class StoreReads implements VersionReader {
     } else {
       loadCompacted(key, main, sub, revision, slot);
     }
+    checkRevision(slot, main, sub);
+  }
+
+  private void checkRevision(VersionSlot slot, long main, int sub) {
     if (slot.main != main || slot.sub != sub) {
       throw codec.damaged("at revision " + main + "." + sub + " names another revision", null);
     }
@@ -246,7 +270,10 @@ abstract class StoreReads implements VersionReader {
 
   @Override
   public ChangeCursor changes(Revision from, long toMain) {
-    return new ReadCursor.Changes(engine, this, from, Math.min(toMain, newestMain()));
+    // Below the readable revisions a pruned history has single rows, which are only values.
+    long readableFrom = readableFrom();
+    Revision first = from.main() < readableFrom ? new Revision(readableFrom, 0) : from;
+    return new ReadCursor.Changes(engine, this, first, Math.min(toMain, newestMain()));
   }
 
   @Override

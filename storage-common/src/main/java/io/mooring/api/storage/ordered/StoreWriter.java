@@ -36,6 +36,7 @@ final class StoreWriter {
   private final OrderedEngine engine;
   private final EngineConfig config;
   private final OrderedProfile profile;
+  private final ValueLayout layout;
   private final OrderedStore store;
   private final Backlog backlog;
   private final StoreMeta meta;
@@ -73,6 +74,7 @@ final class StoreWriter {
       OrderedEngine engine,
       EngineConfig config,
       OrderedProfile profile,
+      ValueLayout layout,
       OrderedStore store,
       Backlog backlog,
       StoreMeta meta,
@@ -80,11 +82,12 @@ final class StoreWriter {
     this.engine = engine;
     this.config = config;
     this.profile = profile;
+    this.layout = layout;
     this.store = store;
     this.backlog = backlog;
     this.meta = meta;
     codec = new RecordCodec(config.directory().toString());
-    merger = new Merger(profile, meta, codec, engine::writerOverlay);
+    merger = new Merger(profile, layout, meta, codec, engine::writerOverlay);
     clock = ownThread ? System::nanoTime : () -> 0;
     compactor = new Compactor(store, meta, codec, clock);
     transactionRows = profile.transactionRows() / 2;
@@ -187,15 +190,20 @@ final class StoreWriter {
   private void transaction(boolean compacting, boolean catchUp) {
     long startNs = clock.getAsLong();
     int changes = 0;
+
     List<TableRow> tableRows = new ArrayList<>();
     try (StoreTxn txn = store.begin()) {
       if (compacting) {
         // Compact before appending: the compactor reads the committed state and must reach its end.
-        compactor.slice(txn);
+        compactor.slice(txn, takenPuts());
       }
       for (Backlog.PendingCommit commit : taken) {
+
         changes += commit.changes().length;
         write(txn, commit, tableRows);
+      }
+      if (!meta.separating && layout.appliesTo(meta)) {
+        compactor.stopTruncating();
       }
       merger.merge(txn, Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0));
       meta.write(txn, codec);
@@ -225,6 +233,16 @@ final class StoreWriter {
     }
   }
 
+  private int takenPuts() {
+    int puts = 0;
+    for (Backlog.PendingCommit commit : taken) {
+      for (Row row : commit.changes()) {
+        puts += row.tombstone() ? 0 : 1;
+      }
+    }
+    return puts;
+  }
+
   /**
    * Adapts the size of the next transaction to the duration of this one. It shrinks slowly and not
    * below a minimum: on a disk with slow syncs, smaller transactions would only cause more syncs.
@@ -244,6 +262,7 @@ final class StoreWriter {
     for (Row seed : seeds) {
       merger.seed(txn, seed);
       meta.historyFrom = Math.max(meta.historyFrom, seed.main + 1);
+      meta.truncatedBelow = Math.max(meta.truncatedBelow, seed.main + 1);
     }
     for (Row row : commit.changes()) {
       append(txn, row, seeds);
@@ -264,7 +283,7 @@ final class StoreWriter {
   private void append(StoreTxn txn, Row row, Row[] seeds) {
     long previousMain = row.previousMain();
     boolean replaces = row.version != 1 && previousMain != 0;
-    if (replaces && previousMain < Math.max(compactor.removedBelow(), meta.historyFrom)) {
+    if (replaces && previousMain < compactor.truncatedBelow()) {
       keepReplaced(txn, row, seeds);
     }
     byte[] revision = RevisionKey.of(row.main, row.sub);

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 final class Trimmer {
 
   private final SlabAllocator slabs;
-  private final NewestCache newest;
 
   /** Results of store transactions, from the writer thread to the apply thread. */
   private final ConcurrentLinkedQueue<FlushResult> stored = new ConcurrentLinkedQueue<>();
@@ -26,12 +25,8 @@ final class Trimmer {
 
   private int dropped;
 
-  /**
-   * @param newest gets each key that leaves the overlay
-   */
-  Trimmer(SlabAllocator slabs, NewestCache newest) {
+  Trimmer(SlabAllocator slabs) {
     this.slabs = slabs;
-    this.newest = newest;
   }
 
   /** Adds the result of a transaction. Writer thread, in the order of the transactions. */
@@ -105,11 +100,9 @@ final class Trimmer {
   }
 
   @SuppressWarnings("ReferenceEquality")
-  private void dropMerged(Row row, TreeEditor<Row> overlay) {
+  private static void dropMerged(Row row, TreeEditor<Row> overlay) {
     Row removed = overlay.remove(row.key);
-    if (removed == row) {
-      newest.put(row);
-    } else if (removed != null) {
+    if (removed != row && removed != null) {
       // The key has changed since it was merged. This is rare, so removing first and putting back
       // is cheaper than a lookup for each row.
       overlay.put(removed.key, removed);

@@ -27,7 +27,7 @@ final class VersionSlot {
   int level;
 
   /** Pairs as in {@link Links#ancestors}; the first {@link #ancestorLongs} elements are valid. */
-  long[] ancestors = new long[16];
+  long[] ancestors = Links.NONE.ancestors;
 
   int ancestorLongs;
 
@@ -56,6 +56,9 @@ final class VersionSlot {
 
   static final long UNCHECKED = -1;
 
+  /** Whether the payload is not here, but in the history; see {@link StoreReads#fetchPayload}. */
+  boolean reference;
+
   /** The heap row in this slot; null when it holds stored bytes. */
   @Nullable Row row;
 
@@ -66,6 +69,7 @@ final class VersionSlot {
   /** Puts a heap row into the slot. */
   void show(Row shown) {
     row = shown;
+    reference = false;
     linksPending = true;
     main = shown.main;
     sub = shown.sub;
@@ -99,7 +103,7 @@ final class VersionSlot {
 
   void addAncestor(long ancestorMain, long packed) {
     if (ancestorLongs == ancestors.length) {
-      ancestors = Arrays.copyOf(ancestors, ancestors.length * 2);
+      ancestors = Arrays.copyOf(ancestors, Math.max(8, ancestors.length * 2));
     }
     ancestors[ancestorLongs++] = ancestorMain;
     ancestors[ancestorLongs++] = packed;
@@ -122,6 +126,9 @@ final class VersionSlot {
   }
 
   private ByteBuffer narrow(ByteBuffer payload, RecordCodec codec) {
+    if (reference) {
+      throw codec.damaged("at revision " + main + "." + sub + " lacks its value", null);
+    }
     payload.limit(payloadOffset + payloadLength).position(payloadOffset);
     if (payloadCrc != UNCHECKED) {
       codec.checkPayload(payload, payloadCrc);

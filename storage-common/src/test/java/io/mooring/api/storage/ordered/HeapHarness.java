@@ -14,11 +14,17 @@ import java.util.Map;
 final class HeapHarness implements EngineProvider {
 
   private final OrderedProfile profile;
+  private final ValueLayout layout;
   private final boolean lazyDurability;
   private final Map<Path, HeapStore.Disk> disks = new HashMap<>();
 
   HeapHarness(OrderedProfile profile, boolean lazyDurability) {
+    this(profile, ValueLayout.INLINE, lazyDurability);
+  }
+
+  HeapHarness(OrderedProfile profile, ValueLayout layout, boolean lazyDurability) {
     this.profile = profile;
+    this.layout = layout;
     this.lazyDurability = lazyDurability;
   }
 
@@ -45,7 +51,7 @@ final class HeapHarness implements EngineProvider {
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    return OrderedEngine.open(name(), config, profile, store(config.directory()));
+    return OrderedEngine.open(name(), config, profile, layout, store(config.directory()));
   }
 
   HeapStore store(Path directory) {

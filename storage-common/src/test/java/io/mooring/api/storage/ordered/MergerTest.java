@@ -18,7 +18,7 @@ class MergerTest {
   private final Latest latest = new Latest();
   private PersistentTree<Row> overlay = PersistentTree.empty();
   private final Merger lazy =
-      new Merger(profile(1_000), meta, new RecordCodec("test"), () -> overlay);
+      new Merger(profile(1_000), ValueLayout.INLINE, meta, new RecordCodec("test"), () -> overlay);
 
   private static OrderedProfile profile(int overlayRows) {
     return new OrderedProfile(overlayRows, 1 << 20, 100, 1 << 20, 1, 1, 1 << 16, 1 << 12, 4);
@@ -72,7 +72,8 @@ class MergerTest {
 
   @Test
   void anEagerProfileMergesAllNewRowsInKeyOrder() {
-    Merger eager = new Merger(profile(0), meta, new RecordCodec("test"), () -> overlay);
+    Merger eager =
+        new Merger(profile(0), ValueLayout.INLINE, meta, new RecordCodec("test"), () -> overlay);
     Row replaced = change("c", 2);
     append(eager, replaced);
     append(eager, change("b", 3));
