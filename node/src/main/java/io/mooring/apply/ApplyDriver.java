@@ -69,9 +69,12 @@ public final class ApplyDriver implements Applier {
   static final int MAX_COMMIT_ENTRIES = 4_096;
 
   /**
-   * Bytes after which a batch is committed: those of its entries and replies, or those of its
-   * changes. A small entry may have much of both.
+   * Bytes of changes after which a batch is committed, about a millisecond of work. Its callers can
+   * then send their next writes, and the log can sync them, while this thread applies the rest.
    */
+  static final long MAX_COMMIT_CHANGE_BYTES = 192 << 10;
+
+  /** Bytes of entries and replies after which a batch is committed. */
   static final long MAX_COMMIT_BYTES = 8L << 20;
 
   /**
@@ -346,7 +349,7 @@ public final class ApplyDriver implements Applier {
   private void receive(List<Committed> turn) {
     guarded(
         () -> {
-          prefetcher.beginTurn(turn, engine);
+          prefetcher.beginTurn(turn, engine, anySinkWantsPrevious());
           for (Committed committed : turn) {
             applyAll(committed);
           }
@@ -371,7 +374,8 @@ public final class ApplyDriver implements Applier {
         return;
       }
       if (batchEntries >= MAX_COMMIT_ENTRIES
-          || Math.max(batchBytes, effects.changeBytes()) >= MAX_COMMIT_BYTES) {
+          || effects.changeBytes() >= MAX_COMMIT_CHANGE_BYTES
+          || batchBytes >= MAX_COMMIT_BYTES) {
         commit();
       }
     }

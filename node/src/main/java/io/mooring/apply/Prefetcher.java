@@ -1,6 +1,9 @@
 package io.mooring.apply;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.Compare;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
@@ -36,8 +39,8 @@ public final class Prefetcher {
   /** Reads that wait for the disk at the same time. */
   public static final int THREADS = 8;
 
-  /** Entries after which the cold reads are counted. */
-  static final int SAMPLE_ENTRIES = 256;
+  /** Keys, at least one for each entry, after which the cold reads are counted. */
+  static final int SAMPLE_KEYS = 256;
 
   /** The store is cold when one key in so many has waited for the disk. */
   private static final int COLD_PART = 8;
@@ -52,8 +55,11 @@ public final class Prefetcher {
   /** Keys since the last sample beyond one for each entry. */
   private long furtherKeys;
 
-  /** The entries of the current turn that no thread has taken yet. */
-  private @Nullable Queue<Entry> waiting;
+  /** The keys of the current turn that no thread has taken yet. */
+  private @Nullable Queue<Read> waiting;
+
+  /** A key, and whether its command needs the value, which may be on another page. */
+  record Read(ByteString key, boolean withValue) {}
 
   /**
    * Creates an inactive prefetcher.
@@ -64,17 +70,27 @@ public final class Prefetcher {
     this.threads = threads;
   }
 
-  /** Starts to read the keys of entries that are about to be applied, if the store is cold. */
-  void beginTurn(List<Committed> turn, MvccEngine engine) {
+  /**
+   * Starts to read the keys of entries that are about to be applied, if the store is cold.
+   *
+   * @param allValues whether watchers want the previous values
+   */
+  void beginTurn(List<Committed> turn, MvccEngine engine, boolean allValues) {
     if (sampledIndex >= activeUntilIndex) {
       return;
     }
-    Queue<Entry> entries = new ConcurrentLinkedQueue<>();
-    turn.forEach(committed -> entries.addAll(committed.entries()));
-    entries.poll(); // the apply thread reaches the first one sooner
-    waiting = entries;
-    for (int tasks = Math.min(THREADS, entries.size()); tasks > 0; tasks--) {
-      threads.execute(() -> readAll(entries, engine));
+    Queue<Read> reads = new ConcurrentLinkedQueue<>();
+    for (Committed committed : turn) {
+      for (Entry entry : committed.entries()) {
+        if (entry.kind() == Entry.Kind.COMMAND) {
+          forEachKey(CommandCodec.decode(entry.data()), reads::add);
+        }
+      }
+    }
+    reads.poll(); // the apply thread reaches the first one sooner
+    waiting = reads;
+    for (int tasks = Math.min(THREADS, reads.size()); tasks > 0; tasks--) {
+      threads.execute(() -> readAll(reads, engine, allValues));
     }
   }
 
@@ -86,7 +102,7 @@ public final class Prefetcher {
   }
 
   /**
-   * Drops the entries that were applied before a thread took them, and decides about the next turn.
+   * Drops the keys that were applied before a thread took them, and decides about the next turn.
    *
    * @param coldReads see {@link MvccEngine#coldReads}
    */
@@ -96,7 +112,7 @@ public final class Prefetcher {
       waiting = null;
     }
     long entries = appliedIndex - sampledIndex;
-    if (entries >= SAMPLE_ENTRIES) {
+    if (entries + furtherKeys >= SAMPLE_KEYS) {
       if (coldReads - sampledColdReads >= (entries + furtherKeys) / COLD_PART) {
         activeUntilIndex = appliedIndex + ACTIVE_ENTRIES;
       }
@@ -106,14 +122,15 @@ public final class Prefetcher {
     }
   }
 
-  private static void readAll(Queue<Entry> entries, MvccEngine engine) {
-    if (entries.isEmpty()) {
+  private static void readAll(Queue<Read> reads, MvccEngine engine, boolean allValues) {
+    if (reads.isEmpty()) {
       return;
     }
     try (Snapshot snapshot = engine.snapshot()) {
-      for (Entry entry = entries.poll(); entry != null; entry = entries.poll()) {
-        if (entry.kind() == Entry.Kind.COMMAND) {
-          forEachKey(CommandCodec.decode(entry.data()), key -> read(snapshot, key));
+      for (Read read = reads.poll(); read != null; read = reads.poll()) {
+        // The machine refuses an empty key; an engine may take it for a fault.
+        if (!read.key().isEmpty()) {
+          snapshot.get(read.key().toByteArray(), Long.MAX_VALUE, allValues || read.withValue());
         }
       }
     } catch (RuntimeException e) {
@@ -122,30 +139,35 @@ public final class Prefetcher {
     }
   }
 
-  private static void read(Snapshot snapshot, ByteString key) {
-    if (!key.isEmpty()) { // the machine refuses such a command; an engine may take it for a fault
-      snapshot.get(key.toByteArray(), Long.MAX_VALUE, false);
-    }
+  private static Read readOf(PutRequest put) {
+    return new Read(put.getKey(), put.getPrevKv() || put.getIgnoreValue());
+  }
+
+  private static Read readOf(DeleteRangeRequest delete) {
+    return new Read(delete.getKey(), delete.getPrevKv());
   }
 
   /** Visits the keys that a command may read; of a range only the first one. */
-  static void forEachKey(Command command, Consumer<ByteString> visitor) {
+  static void forEachKey(Command command, Consumer<Read> visitor) {
     if (command.hasPut()) {
-      visitor.accept(command.getPut().getKey());
+      visitor.accept(readOf(command.getPut()));
     } else if (command.hasDeleteRange()) {
-      visitor.accept(command.getDeleteRange().getKey());
+      visitor.accept(readOf(command.getDeleteRange()));
     } else if (command.hasTxn()) {
       forEachKey(command.getTxn(), visitor);
     }
   }
 
-  private static void forEachKey(TxnRequest txn, Consumer<ByteString> visitor) {
-    txn.getCompareList().forEach(compare -> visitor.accept(compare.getKey()));
+  private static void forEachKey(TxnRequest txn, Consumer<Read> visitor) {
+    for (Compare compare : txn.getCompareList()) {
+      visitor.accept(
+          new Read(compare.getKey(), compare.getTarget() == Compare.CompareTarget.VALUE));
+    }
     // Most transactions succeed, and the other branch usually reads the keys that were compared.
     for (RequestOp op : txn.getSuccessList()) {
       switch (op.getRequestCase()) {
-        case REQUEST_PUT -> visitor.accept(op.getRequestPut().getKey());
-        case REQUEST_DELETE_RANGE -> visitor.accept(op.getRequestDeleteRange().getKey());
+        case REQUEST_PUT -> visitor.accept(readOf(op.getRequestPut()));
+        case REQUEST_DELETE_RANGE -> visitor.accept(readOf(op.getRequestDeleteRange()));
         case REQUEST_TXN -> forEachKey(op.getRequestTxn(), visitor);
         case REQUEST_RANGE, REQUEST_NOT_SET -> {} // only the member that replies reads a range
       }

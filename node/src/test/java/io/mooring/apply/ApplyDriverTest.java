@@ -152,7 +152,7 @@ class ApplyDriverTest {
     RecordingSink sink = new RecordingSink();
     fixture.driver.addEventSink(sink);
     for (int i = 0; i < ApplyDriver.MAX_COMMIT_ENTRIES + 1; i++) {
-      fixture.add(put("a", "1"));
+      fixture.add(put("a", new byte[0], 7)); // refused for its lease, so only its entry counts
     }
     fixture.run();
     assertThat(sink.batches).hasSize(2);
@@ -380,7 +380,7 @@ class ApplyDriverTest {
       fixture.add(Command.newBuilder().setPut(again).build());
     }
     fixture.run();
-    assertThat(fixture.applied).hasSize((int) expectedBatches);
+    assertThat(fixture.applied).hasSize(values);
     fixture.applied.clear();
     for (int i = 0; i < values; i++) {
       PutRequest.Builder emptied = put("k" + i, "").getPut().toBuilder().setPrevKv(true);

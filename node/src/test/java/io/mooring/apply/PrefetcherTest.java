@@ -35,7 +35,9 @@ class PrefetcherTest {
             Snapshot.class,
             (self, method, arguments) -> {
               if (method.getName().equals("get")) {
-                read.add(new String((byte[]) arguments[0], StandardCharsets.UTF_8));
+                read.add(
+                    new String((byte[]) arguments[0], StandardCharsets.UTF_8)
+                        + ((boolean) arguments[2] ? " and value" : ""));
               }
               return null;
             });
@@ -75,7 +77,7 @@ class PrefetcherTest {
   @Test
   void aFewSlowReadsStartNothing() {
     coldReads = 10;
-    put(Prefetcher.SAMPLE_ENTRIES);
+    put(Prefetcher.SAMPLE_KEYS);
     assertThat(put(3)).isEmpty();
   }
 
@@ -86,7 +88,7 @@ class PrefetcherTest {
     for (int i = 0; i < 10; i++) {
       txn.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("key" + i));
     }
-    for (int i = 0; i < Prefetcher.SAMPLE_ENTRIES; i++) {
+    for (int i = 0; i < Prefetcher.SAMPLE_KEYS; i++) {
       member.add(Command.newBuilder().setTxn(txn).build());
     }
     member.run();
@@ -96,10 +98,26 @@ class PrefetcherTest {
   @Test
   void keysAreReadAheadUntilTheStoreIsWarm() {
     coldReads = 100;
-    put(Prefetcher.SAMPLE_ENTRIES);
+    put(Prefetcher.SAMPLE_KEYS);
     assertThat(put(3)).containsExactly("key1", "key2");
     put(Prefetcher.ACTIVE_ENTRIES);
     assertThat(put(3)).isEmpty();
+  }
+
+  @Test
+  void theKeysOfASingleTransactionAreReadAheadWithTheValuesThatItNeeds() {
+    coldReads = 100;
+    put(Prefetcher.SAMPLE_KEYS);
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < 3; i++) {
+      txn.addSuccessBuilder()
+          .getRequestPutBuilder()
+          .setKey(ByteString.copyFromUtf8("key" + i))
+          .setPrevKv(i == 2);
+    }
+    member.add(Command.newBuilder().setTxn(txn).build());
+    member.run();
+    assertThat(read).containsExactly("key1", "key2 and value");
   }
 
   @Test
@@ -113,7 +131,7 @@ class PrefetcherTest {
         .getRequestDeleteRangeBuilder()
         .setKey(ByteString.copyFromUtf8("gone"));
     Prefetcher.forEachKey(
-        Command.newBuilder().setTxn(txn).build(), key -> read.add(key.toStringUtf8()));
+        Command.newBuilder().setTxn(txn).build(), one -> read.add(one.key().toStringUtf8()));
     assertThat(read).containsExactly("compared", "put", "gone");
   }
 }
