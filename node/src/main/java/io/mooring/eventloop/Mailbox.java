@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded queue into a loop. Any thread offers values. Once per turn, the loop takes all that
@@ -22,6 +24,9 @@ public final class Mailbox<T> {
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger waiting = new AtomicInteger();
   private final AtomicBoolean scheduled = new AtomicBoolean();
+
+  /** A loop that has a task queued which will wake the receiver. */
+  private final AtomicReference<@Nullable Loop> waker = new AtomicReference<>();
 
   /**
    * Creates a mailbox.
@@ -42,15 +47,46 @@ public final class Mailbox<T> {
    * @return false when the mailbox is full; the caller must then report or compensate the loss
    */
   public boolean offer(T value) {
+    boolean added = add(value);
+    if (added) {
+      schedule();
+    }
+    return added;
+  }
+
+  /**
+   * Adds a value like {@link #offer(Object)}, but wakes the receiver only when the sender has
+   * finished its present work. The requests of one read from a socket then cost one wake-up,
+   * instead of letting the receiver interrupt the sender for every few of them.
+   */
+  public boolean offer(T value, Loop sender) {
+    if (!sender.isCurrent()) {
+      return offer(value);
+    }
+    boolean added = add(value);
+    if (added && waker.get() != sender) {
+      waker.set(sender);
+      sender.execute(
+          () -> {
+            waker.compareAndSet(sender, null);
+            schedule();
+          });
+    }
+    return added;
+  }
+
+  private boolean add(T value) {
     if (waiting.incrementAndGet() > capacity) {
       waiting.decrementAndGet();
       return false;
     }
-    queue.add(value);
-    if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
+    return queue.add(value);
+  }
+
+  private void schedule() {
+    if (!scheduled.get() && !queue.isEmpty() && scheduled.compareAndSet(false, true)) {
       loop.execute(this::drain);
     }
-    return true;
   }
 
   /** Returns the approximate number of waiting values. */
@@ -69,9 +105,7 @@ public final class Mailbox<T> {
       }
     }
     waiting.addAndGet(-turn.size());
-    if (!queue.isEmpty() && scheduled.compareAndSet(false, true)) {
-      loop.execute(this::drain);
-    }
+    schedule();
     if (!turn.isEmpty()) {
       receiver.accept(turn);
     }

@@ -72,7 +72,7 @@ final class ProposalInbox {
     long nowNs = loop.nowNs();
     Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
-    if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting))) {
+    if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting), reply.loop())) {
       waitingBytes.addAndGet(-bytes);
       return EtcdError.TOO_MANY_REQUESTS;
     }

@@ -78,6 +78,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   // Any thread.
   private final ProposalInbox proposalInbox;
+  private final LagGrace lagGrace;
   private final Mailbox<ReadQueue.Read> readInbox;
   private final Mailbox<ReceivedMessages> messageInbox;
   private final AtomicLong messageInboxBytes = new AtomicLong();
@@ -165,6 +166,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.truncation = new Truncation(this::truncateLog, config.retainedEntries());
     this.diskWatchdog = new DiskWatchdog(config.tickNs());
     this.proposalInbox = new ProposalInbox(config, loop, this::onProposals);
+    this.lagGrace = new LagGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
     this.maxMessageInboxBytes =
@@ -229,9 +231,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return proposalInbox.backlogged(applyGap());
   }
 
-  /** Entries that are committed and not applied here. */
+  /** Entries that are committed and not applied here, as far as they count against new writes. */
   private long applyGap() {
-    return status.status().commitIndex() - view().appliedIndex();
+    return lagGrace.isActive() ? 0 : status.status().commitIndex() - view().appliedIndex();
   }
 
   @Override
@@ -249,7 +251,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private Future<View> read(Loop caller, long timeoutNs, EtcdError timeoutError) {
     Reply<View> reply = Reply.on(caller);
-    if (!readInbox.offer(new ReadQueue.Read(reply, loop.nowNs() + timeoutNs, timeoutError))) {
+    if (!readInbox.offer(
+        new ReadQueue.Read(reply, loop.nowNs() + timeoutNs, timeoutError), caller)) {
       reply.promise().fail(EtcdError.TOO_MANY_REQUESTS.exception());
     }
     return reply.promise().future();
@@ -514,6 +517,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         now = view();
         runCore(core, now);
       } while (appliedView.await(waitsForApply(core, now), core.appliedIndex()));
+      lagGrace.update(
+          core.commitIndex() - now.appliedIndex(), soft.role() == Role.Kind.FOLLOWER, loop.nowNs());
       status.publish(core, soft);
     }
     if (isStopping() && proposalInbox.waiting() == 0 && proposals.isEmpty() && reads.isEmpty()) {

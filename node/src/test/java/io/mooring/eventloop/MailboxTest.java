@@ -59,6 +59,30 @@ class MailboxTest {
   }
 
   @Test
+  void aSenderWakesTheReceiverOnceAfterItsOwnWork() {
+    List<List<Integer>> turns = new ArrayList<>();
+    Mailbox<Integer> mailbox = new Mailbox<>(loop, 10, turns::add);
+    for (int i = 0; i < 2; i++) {
+      assertThat(mailbox.offer(1, loop)).isTrue();
+      assertThat(mailbox.offer(2, loop)).isTrue();
+      assertThat(tasks).hasSize(1);
+      run();
+    }
+    assertThat(turns).containsExactly(List.of(1, 2), List.of(1, 2));
+  }
+
+  @Test
+  void aBusySenderDelaysNoOtherOffer() {
+    List<Integer> seen = new ArrayList<>();
+    Mailbox<Integer> mailbox = new Mailbox<>(loop, 10, seen::addAll);
+    assertThat(mailbox.offer(1, loop)).isTrue();
+    tasks.clear();
+    assertThat(mailbox.offer(2)).isTrue();
+    run();
+    assertThat(seen).containsExactly(1, 2);
+  }
+
+  @Test
   void aFullMailboxRefusesUntilItsNextTurn() {
     List<List<Integer>> turns = new ArrayList<>();
     Mailbox<Integer> mailbox = new Mailbox<>(loop, 2, turns::add);

@@ -15,6 +15,7 @@ import io.mooring.machine.View;
 import io.mooring.raft.core.ConfigChange;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
+import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.RaftConfig;
@@ -232,6 +233,34 @@ class RaftDriverTest {
     h.machine.resume();
     h.scheduler.runReady();
     assertThat(privileged.succeeded()).isTrue();
+  }
+
+  @Test
+  void aFollowerRefusesWritesOnlyWhenItsLagLasts() {
+    h.config = ConfigBuilder.from(h.config).with(DriverConfig::maxApplyGap, 10).build();
+    h.members = Configuration.of(33, 44);
+    h.start();
+    h.scheduler.runReady();
+    h.machine.stalled = true;
+    List<Entry> missed = new ArrayList<>();
+    for (int index = 1; index <= 30; index++) {
+      missed.add(new Entry(index, 1, Entry.Kind.COMMAND, Commands.data(RaftFixture.command("a"))));
+    }
+    h.driver.received(
+        List.of(
+            new Message.AppendEntries(
+                33, RaftFixture.MEMBER, 1, new EntryId(0, 0), missed, 30, false)),
+        0);
+    h.scheduler.runReady();
+    assertThat(h.driver.status().commitIndex()).isEqualTo(30);
+    assertThat(h.driver.backlogged()).isFalse();
+
+    h.scheduler.advance(4 * RaftFixture.SECOND_NS);
+    assertThat(error(h.put("refused"))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
+
+    h.machine.resume();
+    h.scheduler.runReady();
+    assertThat(h.driver.backlogged()).isFalse();
   }
 
   @Test
