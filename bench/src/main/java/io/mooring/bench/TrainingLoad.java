@@ -5,6 +5,7 @@ import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
+import io.mooring.bench.load.LoadOrder;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Registry;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.List;
  */
 public final class TrainingLoad {
   private static final int CLIENTS = 300;
+  private static final int FILLED_KEYS = 60_000;
   private static final int WATCHERS = 50;
   private static final int INSTANCES = 3_000;
   private static final int CHANGES_PER_SECOND = 200;
@@ -41,11 +43,23 @@ public final class TrainingLoad {
     try (Connector connector = new Connector(1, Connector.Credentials.NONE);
         Load load = Load.connect(connector, members, SPACE, CLIENTS, 1)) {
       runRegistry(connector, members);
+      fill(connector, members);
       load.prepare(1);
       try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
         watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
       }
       load.run(Mix.parse(CALLS, SPACE), 0, (1 - WATCHING) * seconds, Load.Progress.NONE);
+    }
+  }
+
+  /**
+   * New keys in bulk: the engines filter, count and merge them with code that a few keys never run.
+   */
+  private static void fill(Connector connector, List<Endpoint> members) throws IOException {
+    try (Load load =
+        Load.connect(
+            connector, members, KeySpace.of(FILLED_KEYS, SPACE.valueBytes(), 0), CLIENTS, 1)) {
+      load.putKeys(1, LoadOrder.SCATTERED);
     }
   }
 

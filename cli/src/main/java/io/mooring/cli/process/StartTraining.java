@@ -129,6 +129,8 @@ public final class StartTraining {
                     config(
                         engines,
                         "--name=m" + i,
+                        "--storage-engine=" + (i == 0 ? "rocksdb" : "lmdb"),
+                        "--engine-option=value-layout=" + (i < 2 ? "separate" : "inline"),
                         "--data-dir=" + directory.resolve("m" + i),
                         "--listen-peer-urls=" + peers.get(i),
                         "--initial-advertise-peer-urls=" + peers.get(i),
