@@ -30,7 +30,8 @@ final class BenchOptions {
   static final int CATALOGUE_INSTANCES = 100_000;
 
   /** Loads that kill servers or compact their whole history. */
-  private static final Set<String> DESTRUCTIVE = Set.of("cold", "failover", "fill", "purge");
+  private static final Set<String> DESTRUCTIVE =
+      Set.of("cold", "failover", "fill", "purge", "register");
 
   /** Options that may have several values, one of them at a time, for a growth curve. */
   private static final List<String> GROWING =

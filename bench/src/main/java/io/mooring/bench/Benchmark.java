@@ -140,6 +140,7 @@ public final class Benchmark {
       case "fill" -> options.rounds() * (START_SECONDS + secondsOfFill(options));
       case "size" -> SizeBench.SETTLE_MS / 1_000.0;
       case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
+      case "register" -> options.rounds() * (2 * START_SECONDS + options.seconds());
       case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
       case "catalogue" -> 2 * START_SECONDS + CatalogueBench.seconds(options);
       case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);

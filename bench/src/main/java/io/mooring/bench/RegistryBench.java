@@ -173,7 +173,7 @@ final class RegistryBench implements Workload {
     }
   }
 
-  private static <T> T await(CompletableFuture<T> future, int seconds) throws IOException {
+  static <T> T await(CompletableFuture<T> future, int seconds) throws IOException {
     try {
       return future.get(seconds, TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException e) {

@@ -35,6 +35,7 @@ interface Workload {
       case "purge" -> new PurgeBench(options, connector, progress);
       case "size" -> new SizeBench(options, progress);
       case "watch" -> new WatchBench(options, connector, disk, progress);
+      case "register" -> new RegisterBench(options, connector, progress);
       case "registry" -> new RegistryBench(options, connector, progress);
       case "catalogue" -> new CatalogueBench(options, connector, progress);
       case BenchOptions.REGISTRY_CALLS ->

@@ -55,6 +55,7 @@ import picocli.CommandLine.Spec;
                       latency to the first and the last watcher, missed events
           registry    a day of a service registry: instances with leases, watchers, a release,
                       and with --members 3 a killed leader; missed events and late expiries
+          register    on new members, the instances of 100 services register beside their watchers
           catalogue   DNS answers a second, the time from a change to DNS and to the JSON API,
                       and what the catalogue costs in heap and puts; on lmdb, unless --engines
           fill        new members take all keys, by transactions of 100 puts

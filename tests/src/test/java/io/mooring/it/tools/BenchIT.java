@@ -111,6 +111,25 @@ class BenchIT {
   }
 
   @Test
+  void registersInstancesBesideWatchersOnNewMembers() {
+    try (ServerProcess bench =
+        bench(
+            "register",
+            "--instances=250",
+            "--watchers=130",
+            "--keys=100",
+            "--rounds=1",
+            "--seconds=1")) {
+      bench.awaitOutput("register 1 of 1, memory");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("All instances register +[1-9]")
+          .containsPattern("Change to last watcher +[0-9]")
+          .doesNotContain("failed");
+    }
+  }
+
+  @Test
   void measuresTheCatalogue() {
     try (ServerProcess bench =
         bench(
