@@ -49,10 +49,9 @@ record Root(
   }
 
   /**
-   * The heap that a store uses, updated with each change. Measured with a million rows of each
-   * kind, a row takes 122 bytes in addition to its key and value: 72 for the row itself, 32 for the
-   * headers of both arrays, the rest for tree and history. A later version of the same key takes
-   * less, because it shares the key.
+   * The heap that a store uses, updated with each change. A row takes about 140 bytes in addition
+   * to its key and value: 72 for the row itself, 32 for the headers of both arrays, the rest for
+   * tree and history. A later version of the same key takes less, because it shares the key.
    *
    * @param rows number of changes that are kept
    * @param tableRows number of rows in the small tables
@@ -62,7 +61,7 @@ record Root(
 
     static final HeapUse NONE = new HeapUse(0, 0, 0);
 
-    private static final long ROW_BYTES = 128;
+    private static final long ROW_BYTES = 144;
 
     /**
      * Table rows are leases and the like, which the state machine and the lease clock hold a second
