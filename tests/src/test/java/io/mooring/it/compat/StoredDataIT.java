@@ -117,15 +117,14 @@ class StoredDataIT {
         write(client);
         answers = answers(client);
         server.sigterm();
-        int status = server.awaitEnd();
-        if (program.equals(separating)) {
-          assertThat(status).isZero();
-        }
+        // The first release ends with the status of the signal.
+        boolean first = program.equals(old) && release == Release.FIRST_FORMAT;
+        assertThat(server.awaitEnd()).isEqualTo(first ? 143 : 0);
       }
     }
 
     try (ServerProcess refused = launch(old, data, engine)) {
-      assertThat(refused.awaitEnd()).isNotZero();
+      assertThat(refused.awaitEnd()).isOne();
       assertThat(refused.output()).contains("was written in format 3");
     }
     try (ServerProcess server = start(ServerProcess.javaCommand(), data, engine);
