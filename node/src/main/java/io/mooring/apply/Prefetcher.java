@@ -9,14 +9,19 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.machine.CommandCodec;
+import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Committed;
 import io.mooring.raft.core.Entry;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +52,9 @@ public final class Prefetcher {
 
   static final int ACTIVE_ENTRIES = 16_384;
 
+  /** Keys of one lease or range that are read ahead. */
+  private static final int GROUP_KEYS = 4_096;
+
   private final Executor threads;
   private long sampledIndex;
   private long sampledColdReads;
@@ -56,15 +64,22 @@ public final class Prefetcher {
   private long furtherKeys;
 
   /** The keys of the current turn that no thread has taken yet. */
-  private @Nullable Queue<Read> waiting;
+  private @Nullable Deque<Read> waiting;
+
+  /** What a command reads. */
+  sealed interface Read {}
 
   /** A key, and whether its command needs the value, which may be on another page. */
-  record Read(ByteString key, boolean withValue) {}
+  record Key(ByteString key, boolean withValue) implements Read {}
+
+  /** The keys of a lease or a range, which take a read of their own to find. */
+  private record Group(Function<Snapshot, List<byte[]>> keys, boolean withValues) implements Read {}
 
   /**
    * Creates an inactive prefetcher.
    *
-   * @param threads runs up to {@link #THREADS} tasks at once; may drop tasks, and never blocks
+   * @param threads runs up to {@link #THREADS} tasks at once; may drop tasks, and never blocks.
+   *     Tasks start further ones
    */
   Prefetcher(Executor threads) {
     this.threads = threads;
@@ -79,7 +94,7 @@ public final class Prefetcher {
     if (sampledIndex >= activeUntilIndex) {
       return;
     }
-    Queue<Read> reads = new ConcurrentLinkedQueue<>();
+    Deque<Read> reads = new ConcurrentLinkedDeque<>();
     for (Committed committed : turn) {
       for (Entry entry : committed.entries()) {
         if (entry.kind() == Entry.Kind.COMMAND) {
@@ -87,9 +102,15 @@ public final class Prefetcher {
         }
       }
     }
-    reads.poll(); // the apply thread reaches the first one sooner
+    if (reads.peek() instanceof Key) {
+      reads.poll(); // the apply thread reaches the first one sooner
+    }
     waiting = reads;
-    for (int tasks = Math.min(THREADS, reads.size()); tasks > 0; tasks--) {
+    startTasks(reads.size(), reads, engine, allValues);
+  }
+
+  private void startTasks(int wanted, Deque<Read> reads, MvccEngine engine, boolean allValues) {
+    for (int tasks = Math.min(THREADS, wanted); tasks > 0; tasks--) {
       threads.execute(() -> readAll(reads, engine, allValues));
     }
   }
@@ -98,6 +119,8 @@ public final class Prefetcher {
   void applying(Command command) {
     if (command.hasTxn()) {
       furtherKeys += Math.max(0, command.getTxn().getSuccessCount() - 1);
+    } else if (command.hasExpireLeases()) {
+      furtherKeys += Math.max(0, command.getExpireLeases().getIdsCount() - 1);
     }
   }
 
@@ -122,15 +145,21 @@ public final class Prefetcher {
     }
   }
 
-  private static void readAll(Queue<Read> reads, MvccEngine engine, boolean allValues) {
+  private void readAll(Deque<Read> reads, MvccEngine engine, boolean allValues) {
     if (reads.isEmpty()) {
       return;
     }
     try (Snapshot snapshot = engine.snapshot()) {
       for (Read read = reads.poll(); read != null; read = reads.poll()) {
-        // The machine refuses an empty key; an engine may take it for a fault.
-        if (!read.key().isEmpty()) {
-          snapshot.get(read.key().toByteArray(), Long.MAX_VALUE, allValues || read.withValue());
+        if (read instanceof Group group) {
+          List<byte[]> keys = group.keys().apply(snapshot);
+          for (int i = keys.size() - 1; i >= 0; i--) {
+            reads.addFirst(new Key(ByteString.copyFrom(keys.get(i)), group.withValues()));
+          }
+          startTasks(keys.size() - 1, reads, engine, allValues);
+        } else if (read instanceof Key one && !one.key().isEmpty()) {
+          // The machine refuses an empty key; an engine may take it for a fault.
+          snapshot.get(one.key().toByteArray(), Long.MAX_VALUE, allValues || one.withValue());
         }
       }
     } catch (RuntimeException e) {
@@ -140,14 +169,34 @@ public final class Prefetcher {
   }
 
   private static Read readOf(PutRequest put) {
-    return new Read(put.getKey(), put.getPrevKv() || put.getIgnoreValue());
+    return new Key(put.getKey(), put.getPrevKv() || put.getIgnoreValue());
   }
 
   private static Read readOf(DeleteRangeRequest delete) {
-    return new Read(delete.getKey(), delete.getPrevKv());
+    KeyRange range = KeyRange.of(delete.getKey(), delete.getRangeEnd());
+    return range.point() || range.isEmpty()
+        ? new Key(delete.getKey(), delete.getPrevKv())
+        : new Group(snapshot -> firstKeys(snapshot, range), delete.getPrevKv());
   }
 
-  /** Visits the keys that a command may read; of a range only the first one. */
+  private static List<byte[]> firstKeys(Snapshot snapshot, KeyRange range) {
+    List<byte[]> keys = new ArrayList<>();
+    try (VersionCursor cursor = snapshot.range(range.from(), range.to(), Long.MAX_VALUE)) {
+      while (keys.size() < GROUP_KEYS && cursor.next()) {
+        byte[] key = new byte[cursor.key().remaining()];
+        cursor.key().duplicate().get(key);
+        keys.add(key);
+      }
+    }
+    return keys;
+  }
+
+  private static Read readOfLease(long id) {
+    return new Group(
+        snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.nothing(), GROUP_KEYS), false);
+  }
+
+  /** Visits the keys that a command may read. */
   static void forEachKey(Command command, Consumer<Read> visitor) {
     if (command.hasPut()) {
       visitor.accept(readOf(command.getPut()));
@@ -155,13 +204,16 @@ public final class Prefetcher {
       visitor.accept(readOf(command.getDeleteRange()));
     } else if (command.hasTxn()) {
       forEachKey(command.getTxn(), visitor);
+    } else if (command.hasLeaseRevoke()) {
+      visitor.accept(readOfLease(command.getLeaseRevoke().getID()));
+    } else if (command.hasExpireLeases()) {
+      command.getExpireLeases().getIdsList().forEach(id -> visitor.accept(readOfLease(id)));
     }
   }
 
   private static void forEachKey(TxnRequest txn, Consumer<Read> visitor) {
     for (Compare compare : txn.getCompareList()) {
-      visitor.accept(
-          new Read(compare.getKey(), compare.getTarget() == Compare.CompareTarget.VALUE));
+      visitor.accept(new Key(compare.getKey(), compare.getTarget() == Compare.CompareTarget.VALUE));
     }
     // Most transactions succeed, and the other branch usually reads the keys that were compared.
     for (RequestOp op : txn.getSuccessList()) {

@@ -3,8 +3,10 @@ package io.mooring.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.machine.Commands;
@@ -30,28 +32,31 @@ class PrefetcherTest {
   @BeforeEach
   void start() {
     member = new ApplyFixture(directory);
-    Snapshot recording =
-        proxy(
-            Snapshot.class,
-            (self, method, arguments) -> {
-              if (method.getName().equals("get")) {
-                read.add(
-                    new String((byte[]) arguments[0], StandardCharsets.UTF_8)
-                        + ((boolean) arguments[2] ? " and value" : ""));
-              }
-              return null;
-            });
+
     MvccEngine engine =
         proxy(
             MvccEngine.class,
             (self, method, arguments) ->
                 switch (method.getName()) {
                   case "coldReads" -> coldReads;
-                  case "snapshot" -> coldReads > 0 ? recording : member.engine.snapshot();
+                  case "snapshot" -> recording(member.engine.snapshot());
                   default -> method.invoke(member.engine, arguments);
                 });
     member.driver = member.newDriver(engine);
     member.driver.prefetchOn(Runnable::run);
+  }
+
+  private Snapshot recording(Snapshot real) {
+    return proxy(
+        Snapshot.class,
+        (self, method, arguments) -> {
+          if (method.getName().equals("get")) {
+            read.add(
+                new String((byte[]) arguments[0], StandardCharsets.UTF_8)
+                    + ((boolean) arguments[2] ? " and value" : ""));
+          }
+          return method.invoke(real, arguments);
+        });
   }
 
   private static <T> T proxy(Class<T> type, InvocationHandler handler) {
@@ -121,6 +126,44 @@ class PrefetcherTest {
   }
 
   @Test
+  void theKeysOfLeasesThatEndAreReadAhead() {
+    for (long lease = 1; lease <= 3; lease++) {
+      member.add(Commands.grant(lease, 60));
+      member.add(Commands.put("a" + lease, new byte[1], lease));
+      member.add(Commands.put("b" + lease, new byte[1], lease));
+    }
+    coldReads = 100;
+    put(Prefetcher.SAMPLE_KEYS);
+
+    member.add(
+        Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(2)).build());
+    member.add(
+        Command.newBuilder()
+            .setExpireLeases(ExpireLeases.newBuilder().addIds(3).addIds(9))
+            .build());
+    member.run();
+
+    assertThat(read).containsExactly("a2", "b2", "a3", "b3");
+  }
+
+  @Test
+  void theKeysOfADeletedRangeAreReadAheadWithTheirValues() {
+    coldReads = 100;
+    put(Prefetcher.SAMPLE_KEYS);
+    Command.Builder delete = Command.newBuilder();
+    delete
+        .getDeleteRangeBuilder()
+        .setKey(ByteString.copyFromUtf8("key97"))
+        .setRangeEnd(ByteString.copyFromUtf8("key99"))
+        .setPrevKv(true);
+
+    member.add(delete.build());
+    member.run();
+
+    assertThat(read).containsExactly("key97 and value", "key98 and value");
+  }
+
+  @Test
   void transactionsNameTheKeysThatTheyCompareAndWrite() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     txn.addCompareBuilder().setKey(ByteString.copyFromUtf8("compared"));
@@ -131,7 +174,8 @@ class PrefetcherTest {
         .getRequestDeleteRangeBuilder()
         .setKey(ByteString.copyFromUtf8("gone"));
     Prefetcher.forEachKey(
-        Command.newBuilder().setTxn(txn).build(), one -> read.add(one.key().toStringUtf8()));
+        Command.newBuilder().setTxn(txn).build(),
+        one -> read.add(((Prefetcher.Key) one).key().toStringUtf8()));
     assertThat(read).containsExactly("compared", "put", "gone");
   }
 }
