@@ -35,6 +35,9 @@ final class RocksStore implements OrderedStore {
 
   private static final long CLOSE_WAIT_MS = 2_000;
 
+  /** A larger value is slow to copy even from memory. */
+  private static final int SAMPLED_VALUE_BYTES = 32 << 10;
+
   private final RocksErrors errors;
   private final RocksSettings settings;
   private final RocksDB db;
@@ -43,6 +46,7 @@ final class RocksStore implements OrderedStore {
   private final ReadOptions newest = new ReadOptions().setVerifyChecksums(true);
   private final ScratchPool scratch = new ScratchPool();
   private final Flusher flusher;
+  private final Preloader preloader;
   private final long closeWaitMs;
 
   private final CountDownLatch released = new CountDownLatch(1);
@@ -58,12 +62,14 @@ final class RocksStore implements OrderedStore {
       RocksSettings settings,
       RocksDB db,
       List<ColumnFamilyHandle> handles,
+      Preloader preloader,
       long flushBytes,
       long closeWaitMs) {
     this.errors = errors;
     this.settings = settings;
     this.db = db;
     this.handles = handles;
+    this.preloader = preloader;
     for (Space space : Space.values()) {
       families[space.ordinal()] = handles.get(1 + space.ordinal());
     }
@@ -89,7 +95,10 @@ final class RocksStore implements OrderedStore {
     try {
       RocksDB db =
           RocksDB.open(settings.dbOptions(), directory.toString(), settings.families(), handles);
-      return new RocksStore(errors, settings, db, handles, flushBytes, closeWaitMs);
+      Preloader preloader =
+          new Preloader(
+              directory, tuning.mmapReads() ? Preloader::halfOfMemory : () -> 0, System::nanoTime);
+      return new RocksStore(errors, settings, db, handles, preloader, flushBytes, closeWaitMs);
     } catch (RocksDBException e) {
       settings.close();
       throw errors.of("cannot open", e);
@@ -200,7 +209,12 @@ final class RocksStore implements OrderedStore {
       if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
         return null;
       }
+      boolean sampled = Preloader.wantsSample();
+      long startNs = sampled ? System.nanoTime() : 0;
       int bytes = db.get(family, options, scratch.key().filledWith(key), value.clear());
+      if (sampled && bytes <= SAMPLED_VALUE_BYTES) {
+        preloader.sample(System.nanoTime() - startNs);
+      }
       if (bytes > value.capacity()) {
         bytes = db.get(family, options, scratch.key().filledWith(key), value.clear(bytes));
       }
@@ -281,11 +295,13 @@ final class RocksStore implements OrderedStore {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
+    preloader.close();
     flusher.close(flush);
     leaveSnapshot(shared.getAndSet(null));
     users.leave();
     try {
       released.await(closeWaitMs, TimeUnit.MILLISECONDS);
+      preloader.awaitIdle();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

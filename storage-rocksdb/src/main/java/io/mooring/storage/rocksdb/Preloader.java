@@ -1,0 +1,138 @@
+package io.mooring.storage.rocksdb;
+
+import com.sun.management.OperatingSystemMXBean;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the table files into the page cache when gets wait for the disk although the store would
+ * fit into memory, as after a reboot. RocksDB turns off the system's read-ahead, so gets alone
+ * bring in one page at a time, and that setting cannot follow a store that grows.
+ */
+final class Preloader {
+
+  /** One get in so many is timed. */
+  private static final int SAMPLED_PART = 16;
+
+  /** Timed gets after which the slow ones are counted. */
+  static final int SAMPLES = 128;
+
+  /** A get from memory takes about a tenth of this. */
+  private static final long COLD_NS = 100_000;
+
+  /** The store is cold when one get in so many has waited for the disk. */
+  private static final int COLD_PART = 8;
+
+  /** Bounds the waste where other programs take the memory: a tenth of the time at most. */
+  private static final int REST_FACTOR = 9;
+
+  static final long MIN_REST_NS = 5_000_000_000L;
+
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  private final Path directory;
+  private final LongSupplier limitBytes;
+  private final LongSupplier clock;
+  private volatile boolean closed;
+
+  // Guarded by this.
+  private int samples;
+  private int coldSamples;
+  private long restUntilNs;
+  private long loadedBytes;
+  private @Nullable Thread loading;
+
+  /**
+   * @param limitBytes files that are larger together are not read
+   */
+  Preloader(Path directory, LongSupplier limitBytes, LongSupplier clock) {
+    this.directory = directory;
+    this.limitBytes = limitBytes;
+    this.clock = clock;
+    restUntilNs = clock.getAsLong();
+  }
+
+  /** Half of the machine's memory, or of the container's if that has less. */
+  static long halfOfMemory() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+        ? system.getTotalMemorySize() / 2
+        : 0;
+  }
+
+  /** Whether the next get should be timed. */
+  static boolean wantsSample() {
+    return ThreadLocalRandom.current().nextInt(SAMPLED_PART) == 0;
+  }
+
+  /** Takes the duration of a get. Any thread. */
+  synchronized void sample(long tookNs) {
+    coldSamples += tookNs > COLD_NS ? 1 : 0;
+    if (++samples < SAMPLES) {
+      return;
+    }
+    boolean cold = coldSamples >= SAMPLES / COLD_PART;
+    samples = 0;
+    coldSamples = 0;
+    if (cold && !closed && loading == null && clock.getAsLong() - restUntilNs >= 0) {
+      loading = new Thread(this::loadAll, "rocksdb-preload");
+      loading.setDaemon(true);
+      loading.start();
+    }
+  }
+
+  private void loadAll() {
+    long startNs = clock.getAsLong();
+    long bytes = 0;
+    File[] tables = directory.toFile().listFiles((parent, name) -> name.endsWith(".sst"));
+    if (tables != null
+        && Arrays.stream(tables).mapToLong(File::length).sum() <= limitBytes.getAsLong()) {
+      bytes = Arrays.stream(tables).mapToLong(this::load).sum();
+    }
+    long endNs = clock.getAsLong();
+    synchronized (this) {
+      loadedBytes += bytes;
+      restUntilNs = endNs + Math.max(MIN_REST_NS, REST_FACTOR * (endNs - startNs));
+      loading = null;
+    }
+  }
+
+  private long load(File table) {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    long bytes = 0;
+    try (InputStream in = new FileInputStream(table)) {
+      for (int read = 0; read >= 0 && !closed; read = in.read(buffer)) {
+        bytes += read;
+      }
+    } catch (IOException e) {
+      // A compaction has deleted the file, or RocksDB meets the same fault and reports it.
+    }
+    return bytes;
+  }
+
+  /** Waits for a pass that is under way, and returns the bytes that all passes have read. */
+  long awaitIdle() throws InterruptedException {
+    Thread thread;
+    synchronized (this) {
+      thread = loading;
+    }
+    if (thread != null) {
+      thread.join();
+    }
+    synchronized (this) {
+      return loadedBytes;
+    }
+  }
+
+  /** Ends a pass at its next read, and starts no further one. */
+  void close() {
+    closed = true;
+  }
+}
