@@ -8,7 +8,6 @@ import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Preloader {
 
-  /** One get in so many is timed. */
-  private static final int SAMPLED_PART = 16;
+  /** One get in so many is timed. Odd, since reads of keys and of their values alternate. */
+  private static final int SAMPLED_PART = 17;
 
   /** Timed gets after which the slow ones are counted. */
   static final int SAMPLES = 128;
@@ -42,6 +41,9 @@ final class Preloader {
   private final LongSupplier limitBytes;
   private final LongSupplier clock;
   private volatile boolean closed;
+
+  /** Counted without a lock: a lost count only moves a sample. */
+  private int gets;
 
   // Guarded by this.
   private int samples;
@@ -68,8 +70,8 @@ final class Preloader {
   }
 
   /** Whether the next get should be timed. */
-  static boolean wantsSample() {
-    return ThreadLocalRandom.current().nextInt(SAMPLED_PART) == 0;
+  boolean wantsSample() {
+    return ++gets % SAMPLED_PART == 0;
   }
 
   /** Takes the duration of a get. Any thread. */

@@ -209,7 +209,7 @@ final class RocksStore implements OrderedStore {
       if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
         return null;
       }
-      boolean sampled = Preloader.wantsSample();
+      boolean sampled = preloader.wantsSample();
       long startNs = sampled ? System.nanoTime() : 0;
       int bytes = db.get(family, options, scratch.key().filledWith(key), value.clear());
       if (sampled && bytes <= SAMPLED_VALUE_BYTES) {
