@@ -40,11 +40,11 @@ final class RocksCursor implements StoreCursor {
     if (to == null) {
       end = null;
       bounded = null;
-      iterator = store.iterator(space, snapshot.readOptions(space));
+      iterator = store.iterator(space, snapshot.readOptions());
     } else {
       // The iterator uses the slice until it is closed, so both are closed after it.
       end = new Slice(to);
-      bounded = new ReadOptions(snapshot.readOptions(space)).setIterateUpperBound(end);
+      bounded = new ReadOptions(snapshot.readOptions()).setIterateUpperBound(end);
       iterator = store.iterator(space, bounded);
     }
     scratch = store.scratch().take();

@@ -176,10 +176,16 @@ final class RocksSettings implements AutoCloseable {
 
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
-            .setBlockCache(cache)
             .setBlockSize(BLOCK_BYTES)
             .setFormatVersion(BLOCK_FORMAT_VERSION)
             .setBlockRestartInterval(RESTART_ROWS);
+    if (space == Space.HISTORY) {
+      // Left to the system's page cache: its blocks are seldom read twice, and would evict the
+      // keys.
+      table.setNoBlockCache(true);
+    } else {
+      table.setBlockCache(cache);
+    }
     table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
     ColumnFamilyOptions options =
         own(space == Space.HISTORY ? delayingRewrites() : new ColumnFamilyOptions());

@@ -32,7 +32,7 @@ final class RocksView implements StoreView {
     if (scratch == null) {
       scratch = store.scratch().take();
     }
-    return store.get(space, snapshot.readOptions(space), key, scratch);
+    return store.get(space, snapshot.readOptions(), key, scratch);
   }
 
   @Override

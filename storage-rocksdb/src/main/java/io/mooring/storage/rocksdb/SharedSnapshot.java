@@ -1,6 +1,5 @@
 package io.mooring.storage.rocksdb;
 
-import io.mooring.api.storage.ordered.Space;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.Snapshot;
@@ -16,7 +15,7 @@ final class SharedSnapshot {
   private final RefCount databaseUsers;
   private final Snapshot snapshot;
   private final ReadOptions readOptions;
-  private final ReadOptions uncached;
+
   private final RefCount users = new RefCount(this::release);
   private final long commits;
 
@@ -32,7 +31,6 @@ final class SharedSnapshot {
     this.databaseUsers = databaseUsers;
     snapshot = db.getSnapshot();
     readOptions = new ReadOptions().setSnapshot(snapshot).setVerifyChecksums(true);
-    uncached = new ReadOptions(readOptions).setFillCache(false);
   }
 
   /** The number of commits that the snapshot contains, at least. */
@@ -48,16 +46,13 @@ final class SharedSnapshot {
     users.leave();
   }
 
-  /**
-   * Never changes, so the views of many threads may share it. Blocks of the history are left to the
-   * system's page cache: they are seldom read twice, and would evict those of the keys.
-   */
-  ReadOptions readOptions(Space space) {
-    return space == Space.HISTORY ? uncached : readOptions;
+  /** Never changes, so the views of many threads may share it. */
+  ReadOptions readOptions() {
+    return readOptions;
   }
 
   private void release() {
-    uncached.close();
+
     readOptions.close();
     db.releaseSnapshot(snapshot);
     snapshot.close();
