@@ -243,9 +243,9 @@ enum Mutant {
       "compaction removes a delete at exactly the compacted revision",
       "M5|P11",
       "api.storage.ordered.Compactor",
-      "private void count(StoreView view, StoreTxn txn) {",
+      "private void count(DeadLookup tombstones, StoreTxn txn) {",
       """
-      private void count(StoreView view, StoreTxn txn) {
+      private void count(DeadLookup tombstones, StoreTxn txn) {
       if (slot.tombstone()) {
         txn.delete(Space.HISTORY, RevisionKey.of(slot.main, slot.sub));
       }

@@ -65,13 +65,17 @@ final class Compactor {
    * Pages that a slice prunes without new puts. LMDB copies each, and reuses it two transactions
    * later; that must fit into what a full disk has left.
    */
-  private static final int PRUNE_PAGES = 384;
+  private static final int MIN_PRUNE_PAGES = 384;
+
+  /** Larger slices need fewer syncs, so a slice may take a page for each MiB of free space. */
+  private static final int MAX_PRUNE_PAGES = 4_096;
 
   private final OrderedStore store;
   private final StoreMeta meta;
   private final RecordCodec codec;
   private final VersionSlot slot = new VersionSlot();
   private final LongSupplier clock;
+  private final LongSupplier freeBytes;
   private final PruneQueue pruned = new PruneQueue();
 
   /** Where the walk of {@code PRUNE} continues; null at its beginning. */
@@ -80,7 +84,13 @@ final class Compactor {
   private int sliceRecords = 1000;
   private long removedVersions;
 
-  Compactor(OrderedStore store, StoreMeta meta, RecordCodec codec, LongSupplier clock) {
+  Compactor(
+      OrderedStore store,
+      StoreMeta meta,
+      RecordCodec codec,
+      LongSupplier clock,
+      LongSupplier freeBytes) {
+    this.freeBytes = freeBytes;
     this.clock = clock;
     this.store = store;
     this.meta = meta;
@@ -221,7 +231,8 @@ final class Compactor {
     int done = 0;
     boolean hasRow;
     byte[] from = RevisionKey.of(meta.compactMain, (int) meta.compactSub);
-    try (StoreCursor history = view.cursor(Space.HISTORY)) {
+    try (StoreCursor history = view.cursor(Space.HISTORY);
+        DeadLookup tombstones = new DeadLookup(view)) {
       hasRow = seekOnward(history);
       while (hasRow && done < sliceRecords) {
         codec.decode(history.value(), slot);
@@ -229,7 +240,7 @@ final class Compactor {
           hasRow = false;
           break;
         }
-        count(view, txn);
+        count(tombstones, txn);
         meta.compactMain = slot.main;
         meta.compactSub = slot.sub;
         done++;
@@ -254,7 +265,7 @@ final class Compactor {
    * Counts the bytes that are removed with a change up to the target, and deletes its tombstone
    * row.
    */
-  private void count(StoreView view, StoreTxn txn) {
+  private void count(DeadLookup tombstones, StoreTxn txn) {
     if (slot.main > meta.countedThrough) {
       RecordCodec.decodeLinks(slot);
       meta.reclaimedBytes += slot.previousBytes;
@@ -268,7 +279,7 @@ final class Compactor {
     long main = slot.main;
     int sub = slot.sub;
     meta.reclaimedBytes += key.length;
-    ByteBuffer dead = view.get(Space.DEAD, key);
+    ByteBuffer dead = tombstones.get(key);
     if (dead != null) {
       codec.decode(ByteBuffer.wrap(key), dead, slot);
       if (slot.main == main && slot.sub == sub) {
@@ -283,13 +294,15 @@ final class Compactor {
   private int prune(StoreView view, StoreTxn txn, int newPuts) {
     // Each put must be walked and pruned in its turn. As 1/4 + 2/3 < 1, pruning outruns the puts.
     int limit = Math.max(sliceRecords, 4 * newPuts);
-    int pages = Math.max(PRUNE_PAGES, newPuts * 3 / 2);
+    int sparePages = (int) Math.min(MAX_PRUNE_PAGES, freeBytes.getAsLong() >> 20);
+    int pages = Math.max(Math.max(MIN_PRUNE_PAGES, sparePages), newPuts * 3 / 2);
     if (pruned.isDraining()) {
       pruned.drain(txn, meta.truncatedBelow, pages);
       return 0;
     }
     int done = 0;
-    try (StoreCursor history = view.cursor(Space.HISTORY)) {
+    try (StoreCursor history = view.cursor(Space.HISTORY);
+        DeadLookup tombstones = new DeadLookup(view)) {
       boolean hasRow =
           history.seek(pruneFrom == null ? RevisionKey.floor(meta.historyFrom) : pruneFrom);
       for (; hasRow; hasRow = history.next()) {
@@ -298,7 +311,7 @@ final class Compactor {
           break;
         }
         pruneFrom = RevisionKey.of(slot.main, slot.sub + 1);
-        collect(view, txn);
+        collect(tombstones, txn);
         if (++done == limit || pruned.isDraining()) {
           return done;
         }
@@ -315,7 +328,7 @@ final class Compactor {
   }
 
   /** Queues what the change in the slot makes unreadable at the target, and counts it once. */
-  private void collect(StoreView view, StoreTxn txn) {
+  private void collect(DeadLookup tombstones, StoreTxn txn) {
     RecordCodec.decodeLinks(slot);
     if (replacesBelowTarget()) {
       pruned.add(slot.previousMain, slot.previousSub);
@@ -327,7 +340,7 @@ final class Compactor {
         || (slot.main == meta.compactMain && slot.sub > meta.compactSub)) {
       meta.compactMain = slot.main;
       meta.compactSub = slot.sub;
-      count(view, txn);
+      count(tombstones, txn);
     }
   }
 

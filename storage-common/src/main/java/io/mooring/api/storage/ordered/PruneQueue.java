@@ -1,8 +1,6 @@
 package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.Revision;
-import java.util.Comparator;
-import java.util.PriorityQueue;
 
 /**
  * Revisions that compaction is about to delete one by one. It collects many and deletes them in
@@ -13,18 +11,17 @@ import java.util.PriorityQueue;
  */
 final class PruneQueue {
 
-  /** About 7 MB of heap. */
-  private static final int CAPACITY = 1 << 18;
+  /** 12 MiB of heap. A change adds up to two revisions, which must not double the arrays. */
+  private static final int CAPACITY = (1 << 20) - 1;
 
   /** Consecutive revisions that count as one page. */
   private static final int PAGE_ROWS = 8;
 
-  private final PriorityQueue<Revision> revisions =
-      new PriorityQueue<>(Comparator.comparingLong(Revision::main).thenComparingInt(Revision::sub));
+  private final RevisionHeap revisions = new RevisionHeap();
   private boolean draining;
 
   void add(long main, int sub) {
-    revisions.add(new Revision(main, sub));
+    revisions.add(main, sub);
     draining |= revisions.size() >= CAPACITY;
   }
 
@@ -41,14 +38,14 @@ final class PruneQueue {
    */
   void drain(StoreTxn txn, long truncatedBelow, int pages) {
     Revision last = new Revision(0, 0);
-    for (long left = (long) pages * PAGE_ROWS; left > 0 && !revisions.isEmpty(); ) {
+    for (long left = (long) pages * PAGE_ROWS; left > 0 && revisions.size() > 0; ) {
       Revision next = revisions.remove();
       left -= follows(next, last) ? 1 : PAGE_ROWS;
       last = next;
       Space space = next.main() < truncatedBelow ? Space.BASE : Space.HISTORY;
       txn.delete(space, RevisionKey.of(next.main(), next.sub()));
     }
-    draining = !revisions.isEmpty();
+    draining = revisions.size() > 0;
   }
 
   private static boolean follows(Revision next, Revision last) {

@@ -2,6 +2,7 @@ package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
+import java.io.File;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -68,7 +69,8 @@ final class StoreWriter {
    * Creates a writer.
    *
    * @param ownThread whether a thread runs the writer, otherwise {@link #step} does. Then nothing
-   *     depends on the time that a transaction takes, so the same steps write the same rows.
+   *     depends on the time that a transaction takes or on the free space, so the same steps write
+   *     the same rows.
    */
   StoreWriter(
       OrderedEngine engine,
@@ -89,7 +91,8 @@ final class StoreWriter {
     codec = new RecordCodec(config.directory().toString());
     merger = new Merger(profile, layout, meta, codec, engine::writerOverlay);
     clock = ownThread ? System::nanoTime : () -> 0;
-    compactor = new Compactor(store, meta, codec, clock);
+    LongSupplier freeBytes = ownThread ? this::freeBytes : () -> 0;
+    compactor = new Compactor(store, meta, codec, clock, freeBytes);
     transactionRows = profile.transactionRows() / 2;
     removedBelow = Math.min(compactor.removedBelow(), Math.max(0, meta.compactRevision));
     reclaimedRevision = meta.historyFrom == 0 ? -1 : removedBelow;
@@ -98,6 +101,10 @@ final class StoreWriter {
     writtenIndex = meta.appliedIndex;
     overlayBytes = merger.unmergedBytes();
     thread = ownThread ? new Thread(this::run, engine.name() + "-writer") : null;
+  }
+
+  private long freeBytes() {
+    return new File(config.directory().toString()).getUsableSpace();
   }
 
   void start() {
