@@ -79,7 +79,8 @@ final class ImportRules {
       bench.client
       client..   check   storage.lmdb   storage.memory   storage.rocksdb
       api.storage.ordered
-      api.storage.heap   api.storage.transfer   api.storage.tree
+      api.storage.heap   api.storage.transfer
+      api.storage.tree
       api.storage   api.error
       api.authpb   api.etcdserverpb   api.health   api.internalpb   api.mvccpb   api.v3electionpb
       api.v3lockpb

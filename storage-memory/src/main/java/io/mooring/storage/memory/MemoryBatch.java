@@ -63,6 +63,10 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
     advance(at);
     require(key.length > 0 && version > 0, "a put needs a key and a version");
+    if (engine.isOpening()) {
+      append(LinkedRow.put(at, key, createRevision, version, leaseId, payload));
+      return;
+    }
     LinkedRow known = live.get(key);
     if (known == null) {
       known = dead.remove(key);
@@ -79,6 +83,10 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   @Override
   public void delete(Revision at, byte[] key) {
     advance(at);
+    if (engine.isOpening()) {
+      append(LinkedRow.tombstone(at, key));
+      return;
+    }
     LinkedRow known = live.remove(key);
     LinkedRow row = LinkedRow.tombstone(at, known == null ? key : known.key);
     if (known != null) {
@@ -186,6 +194,9 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     require(
         compactRevision >= old.compactRevision() && compactRevision <= revision,
         "the compact revision fell or is above the revision");
+    if (engine.isOpening() && appliedIndex > 0) {
+      HistoryIndexer.index(history.window(), live, dead);
+    }
     ended = true;
     EngineState state =
         new EngineState(

@@ -54,6 +54,7 @@ final class MemoryEngine implements MvccEngine {
 
   // Apply thread only.
   private boolean batchOpen;
+  private boolean opening;
 
   private MemoryEngine(EngineConfig config, CheckpointFiles files) {
     this.config = config;
@@ -103,9 +104,11 @@ final class MemoryEngine implements MvccEngine {
   private static MemoryEngine load(EngineConfig config, CheckpointFiles files, Path file)
       throws IOException {
     MemoryEngine engine = new MemoryEngine(config, files);
+    engine.opening = true;
     try (TransferReader loader = TransferReader.into(engine)) {
       CheckpointFiles.read(file, loader);
     }
+    engine.opening = false;
     Root loaded = engine.root;
     engine.reclaimer.allReclaimedBelow(loaded.state().compactRevision());
     engine.writer.start(
@@ -139,12 +142,20 @@ final class MemoryEngine implements MvccEngine {
     if (batchOpen) {
       throw new IllegalStateException("a batch is open already");
     }
-    if (heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_PART) {
+    if (!opening && heapUsed(root) > config.heapBytes() / PRESSURE_HEAP_PART) {
       // A log replay applies batches faster than maintain() is called in between.
       maintain();
     }
     batchOpen = true;
     return new MemoryBatch(this, root);
+  }
+
+  /**
+   * Whether a checkpoint is being loaded. Nothing reads the store meanwhile, so its changes enter
+   * the trees only with the last commit, the first that has an applied index.
+   */
+  boolean isOpening() {
+    return opening;
   }
 
   /** Publishes the root of a committed batch. */

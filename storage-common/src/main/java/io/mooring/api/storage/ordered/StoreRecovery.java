@@ -1,6 +1,7 @@
 package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.heap.ChangeWindow;
+import io.mooring.api.storage.heap.RowSort;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeBuilder;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package io.mooring.api.storage.ordered;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.Version;
+import io.mooring.api.storage.heap.RowSort;
 import io.mooring.api.storage.tck.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

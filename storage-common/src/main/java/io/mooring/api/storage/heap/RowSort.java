@@ -1,4 +1,4 @@
-package io.mooring.api.storage.ordered;
+package io.mooring.api.storage.heap;
 
 import io.mooring.api.storage.tree.KeyHead;
 import java.util.Arrays;
@@ -15,7 +15,7 @@ import java.util.Arrays;
  *   "web-" 0     "db-1" 1    "web-" 2          db-1 is in place; the others go on with "2" and "1"
  * </pre>
  */
-final class RowSort {
+public final class RowSort {
 
   /** Fewer rows are not worth their numbers. */
   private static final int FEW_ROWS = 8;
@@ -23,16 +23,16 @@ final class RowSort {
   /** Limits the recursion, for keys that differ only here and there over their whole length. */
   private static final int MAX_ROUNDS = 32;
 
-  private final Row[] rows;
+  private final HeapRow[] rows;
   private final long[] numbers;
 
-  private RowSort(Row[] rows) {
+  private RowSort(HeapRow[] rows) {
     this.rows = rows;
     numbers = new long[rows.length];
   }
 
-  /** Sorts in the order of {@link Space#compareKeys}. Rows of the same key keep their order. */
-  static void byKey(Row[] rows) {
+  /** Sorts keys as unsigned bytes. Rows of the same key keep their order. */
+  public static void byKey(HeapRow[] rows) {
     new RowSort(rows).sort(0, rows.length, MAX_ROUNDS);
   }
 
@@ -50,7 +50,7 @@ final class RowSort {
       sortByComparing(from, to); // keys are equal, or differ in zeros at their ends
       return;
     }
-    Row[] before = Arrays.copyOfRange(rows, from, to);
+    HeapRow[] before = Arrays.copyOfRange(rows, from, to);
     for (int i = from; i < to; i++) {
       rows[i] = before[(int) numbers[i]];
     }

@@ -1,0 +1,50 @@
+package io.mooring.storage.memory;
+
+import io.mooring.api.storage.heap.ChangeWindow;
+import io.mooring.api.storage.heap.RowSort;
+import io.mooring.api.storage.tree.TreeEditor;
+import java.util.Arrays;
+
+/**
+ * Links the changes of a loaded checkpoint and enters them into the trees, in key order. In the
+ * file's order, which is by revision, each search of a large tree would miss the processor's cache.
+ */
+final class HistoryIndexer {
+
+  private HistoryIndexer() {}
+
+  /**
+   * Indexes all changes.
+   *
+   * @param history rows without links
+   * @param live contains the versions from before the history
+   * @param dead empty
+   */
+  static void index(
+      ChangeWindow<LinkedRow> history, TreeEditor<LinkedRow> live, TreeEditor<LinkedRow> dead) {
+    LinkedRow[] rows = new LinkedRow[history.size()];
+    Arrays.setAll(rows, history::at);
+    RowSort.byKey(rows);
+    for (int next = 0; next < rows.length; ) {
+      LinkedRow oldest = rows[next++];
+      LinkedRow seed = live.get(oldest.key);
+      if (seed != null) {
+        oldest.link(seed);
+      }
+      LinkedRow newest = oldest;
+      for (; next < rows.length && Arrays.equals(rows[next].key, oldest.key); next++) {
+        if (newest.tombstone() && rows[next].tombstone()) {
+          throw new IllegalStateException("delete of a key that does not exist");
+        }
+        rows[next].link(newest);
+        newest = rows[next];
+      }
+      if (newest.tombstone()) {
+        live.remove(newest.key);
+        dead.put(newest.key, newest);
+      } else {
+        live.put(newest.key, newest);
+      }
+    }
+  }
+}
