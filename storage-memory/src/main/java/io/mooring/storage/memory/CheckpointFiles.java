@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  *
  * <pre>
  *   00000000000f4240.snapshot    complete, verified, durable
- *   00000000000f4240.tmp         being written; of no meaning, removed at start
+ *   00000000000f4240.tmp         being written or deleted; of no meaning, removed at start
  * </pre>
  *
  * <p>A file gets its final name only after its bytes are on disk and were read back successfully.
@@ -38,6 +38,12 @@ final class CheckpointFiles {
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}\\.snapshot");
   private static final int KEPT = 2;
   private static final int CHUNK_BYTES = 256 << 10;
+
+  /**
+   * A file grows and shrinks by this much between two syncs. The log shares the disk, and its
+   * syncs, which every put waits for, would queue behind one write or discard of the whole store.
+   */
+  static final int BYTES_PER_SYNC = 4 << 20;
 
   /** A chunk contains at least one record, and no record is larger than the largest request. */
   private static final long MAX_CHUNK_BYTES = 1L << 30;
@@ -65,7 +71,7 @@ final class CheckpointFiles {
     return unfinishedBytes;
   }
 
-  /** Removes the files of interrupted writes. */
+  /** Removes the files of interrupted writes and deletions. */
   void removeTemporaries() throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + TEMPORARY)) {
       for (Path file : files) {
@@ -98,9 +104,14 @@ final class CheckpointFiles {
     Path complete = directory.resolve(index + SUFFIX);
     try (FileChannel channel = disk.create(temporary)) {
       TransferWriter writer = TransferWriter.ofFile(snapshot, CHUNK_BYTES);
+      long syncedBytes = 0;
       for (byte[] chunk = writer.nextChunk(); chunk != null; chunk = writer.nextChunk()) {
         disk.write(channel, ByteBuffer.wrap(chunk));
         unfinishedBytes = channel.position();
+        if (unfinishedBytes - syncedBytes >= BYTES_PER_SYNC) {
+          disk.force(channel);
+          syncedBytes = unfinishedBytes;
+        }
       }
       disk.force(channel);
       try (TransferReader verifier = TransferReader.verifying()) {
@@ -169,8 +180,34 @@ final class CheckpointFiles {
   private void prune() throws IOException {
     List<Path> files = list();
     for (Path old : files.subList(Math.min(KEPT, files.size()), files.size())) {
-      Files.delete(old);
+      deleteInSteps(old);
     }
     list();
+  }
+
+  private void deleteInSteps(Path file) throws IOException {
+    if (Files.size(file) <= BYTES_PER_SYNC || !mayTruncate(file)) {
+      Files.delete(file);
+      return;
+    }
+    // A crash must not leave a shortened file under the name of a complete one.
+    Path temporary = directory.resolve(file.getFileName().toString().replace(SUFFIX, TEMPORARY));
+    disk.rename(file, temporary);
+    disk.forceDirectory(directory);
+    try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+      while (channel.size() > BYTES_PER_SYNC) {
+        channel.truncate(channel.size() - BYTES_PER_SYNC);
+        disk.force(channel);
+      }
+    }
+    Files.delete(temporary);
+  }
+
+  /** Whether a file is writable and known to have no other name, as in a copy by hard links. */
+  private static boolean mayTruncate(Path file) throws IOException {
+    return Files.isWritable(file)
+        && !Files.isSymbolicLink(file)
+        && file.getFileSystem().supportedFileAttributeViews().contains("unix")
+        && Integer.valueOf(1).equals(Files.getAttribute(file, "unix:nlink"));
   }
 }

@@ -249,6 +249,71 @@ class CheckpointFilesTest {
     assertOpensAt(100);
   }
 
+  @Test
+  void aLargeFileIsWrittenAndDeletedInSteps() throws IOException {
+    List<Long> mebibytesAtSync = new ArrayList<>();
+    MvccEngine engine =
+        open(
+            new CheckpointDisk() {
+              @Override
+              void force(FileChannel channel) throws IOException {
+                mebibytesAtSync.add(channel.size() >> 20);
+              }
+            });
+    writeTwoLargeFiles(engine);
+    mebibytesAtSync.clear();
+    put(engine, 12);
+    engine.sync();
+    engine.close();
+    assertThat(mebibytesAtSync).containsExactly(4L, 8L, 10L, 6L, 2L);
+    assertThat(list()).containsExactly(name(11), name(12));
+    assertOpensAt(12);
+  }
+
+  @Test
+  void anInterruptedDeletionLeavesNoShortCheckpoint() throws IOException {
+    MvccEngine engine =
+        open(
+            new CheckpointDisk() {
+              @Override
+              void force(FileChannel channel) throws IOException {
+                if (Files.exists(file(12))) {
+                  throw new IOException("injected");
+                }
+              }
+            });
+    writeTwoLargeFiles(engine);
+    put(engine, 12);
+    assertThatThrownBy(engine::sync).hasMessageContaining("injected");
+    engine.close();
+    failures.clear();
+    assertOpensAt(12);
+    assertThat(list()).containsExactly(name(11), name(12));
+  }
+
+  @Test
+  void aHardLinkToADeletedFileStaysWhole(@TempDir Path copy) throws IOException {
+    MvccEngine engine = open(CheckpointDisk.withoutSyncs());
+    writeTwoLargeFiles(engine);
+    Path link = Files.createLink(copy.resolve(name(10)), file(10));
+    long bytes = Files.size(link);
+    put(engine, 12);
+    engine.sync();
+    engine.close();
+    assertThat(list()).containsExactly(name(11), name(12));
+    assertThat(link).hasSize(bytes);
+  }
+
+  /** Writes files of 10 MiB at the indexes 10 and 11. */
+  private static void writeTwoLargeFiles(MvccEngine engine) {
+    for (int index = 1; index <= 10; index++) {
+      put(engine, index, 1 << 20);
+    }
+    engine.sync();
+    put(engine, 11);
+    engine.sync();
+  }
+
   private MvccEngine open(CheckpointDisk disk) {
     return MemoryEngine.open(EngineConfig.of(directory, listener, new PinRegistry()), disk);
   }
@@ -264,10 +329,14 @@ class CheckpointFilesTest {
   }
 
   private static void put(MvccEngine engine, long index) {
+    put(engine, index, 200);
+  }
+
+  private static void put(MvccEngine engine, long index, int valueBytes) {
     WriteBatch batch = engine.begin();
     long main = engine.state().revision() + 1;
     byte[] key = ("key" + index).getBytes(UTF_8);
-    batch.put(new Revision(main, 0), key, main, 1, 0, new byte[200]);
+    batch.put(new Revision(main, 0), key, main, 1, 0, new byte[valueBytes]);
     batch.commit(index, 1, main, -1);
   }
 
