@@ -56,8 +56,8 @@ public final class Benchmark {
   private final Path dataDirectory;
   private final Map<String, Report.TargetFacts> targets = new LinkedHashMap<>();
 
-  /** Why targets lack results. */
-  private final List<String> lost = new ArrayList<>();
+  /** Why targets lack results or still have keys. */
+  private final List<String> targetWarnings = new ArrayList<>();
 
   private Benchmark(BenchOptions options, String commandLine, Program program, PrintStream out) {
     this.options = options;
@@ -206,7 +206,7 @@ public final class Benchmark {
       results.add(measureStep(step, connector));
     }
     List<Growth> growth = growth(results);
-    List<String> warnings = new ArrayList<>(lost);
+    List<String> warnings = new ArrayList<>(targetWarnings);
     if (isMemory(dataDirectory)) {
       warnings.add(
           "The data was in memory (%s), where syncing costs nothing. Name a disk with --data-dir."
@@ -253,14 +253,27 @@ public final class Benchmark {
         }
       }
     } finally {
-      subjects.forEach(Subject::close);
+      subjects.forEach(this::close);
     }
     interruption.clear();
     return sections;
   }
 
+  private void close(Subject subject) {
+    subject.close();
+    @Nullable IOException failure = subject.cleanupFailure();
+    if (failure != null) {
+      targetWarnings.add(keysLeft(subject.target.endpoints().get(0), failure));
+    }
+  }
+
+  private static String keysLeft(Endpoint server, IOException cause) {
+    return server + ": keys of the benchmark may be left: " + cause.getMessage();
+  }
+
   private void noteLost(String target, IOException cause) {
-    lost.add("%s failed, and lacks results from then on: %s".formatted(target, cause.getMessage()));
+    targetWarnings.add(
+        "%s failed, and lacks results from then on: %s".formatted(target, cause.getMessage()));
   }
 
   /** Sorts the results of all steps by their workloads; empty if no option has several values. */
@@ -349,10 +362,10 @@ public final class Benchmark {
           Endpoint first = server.endpoints().get(0);
           try (Connector own = new Connector(1, options.credentials())) {
             own.logIn(first);
-            Load.clean(own, first, step.options().clients());
+            Load.clean(own, first, step.options().space());
             return first + ": the keys of the benchmark deleted";
           } catch (IOException e) {
-            return first + ": keys of the benchmark may be left: " + e.getMessage();
+            return keysLeft(first, e);
           }
         });
     return server;
@@ -374,7 +387,7 @@ public final class Benchmark {
       Subject.awaitRest(subjects);
       step.workloads().get(0).warmUp(subject);
     } catch (IOException e) {
-      subject.close();
+      close(subject);
       throw e;
     }
     subjects.add(subject);

@@ -40,6 +40,7 @@ final class Subject implements AutoCloseable {
   private Load load;
   private boolean filled;
   private @Nullable IOException failure;
+  private @Nullable IOException cleanupFailure;
 
   private Subject(
       Target target, String version, Connector connector, KeySpace space, BenchOptions options)
@@ -255,13 +256,18 @@ final class Subject implements AutoCloseable {
     }
   }
 
+  /** Returns why {@link #close} could not remove the keys and leases, or null. */
+  @Nullable IOException cleanupFailure() {
+    return cleanupFailure;
+  }
+
   @Override
   public void close() {
     if (target instanceof RunningServer) {
       try {
-        Load.clean(connector, target.endpoints().get(0), options.clients());
+        Load.clean(connector, target.endpoints().get(0), space);
       } catch (IOException e) {
-        // The server has gone away; the keys are named after the benchmark.
+        cleanupFailure = e;
       }
     }
     load.close();

@@ -2,12 +2,17 @@ package io.mooring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.AuthEnableRequest;
 import io.mooring.api.etcdserverpb.AuthEnableResponse;
 import io.mooring.api.etcdserverpb.AuthUserAddRequest;
 import io.mooring.api.etcdserverpb.AuthUserAddResponse;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleResponse;
+import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
+import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
@@ -57,7 +62,7 @@ class BenchLoadTest {
 
   @AfterAll
   static void stop() throws IOException {
-    Load.clean(connector, new Endpoint("127.0.0.1", member.clientPort(), false), 8);
+    Load.clean(connector, new Endpoint("127.0.0.1", member.clientPort(), false), SPACE);
     load.close();
     connector.close();
     member.close();
@@ -93,6 +98,38 @@ class BenchLoadTest {
     Recorder paced = load.run(Mix.parse("get", SPACE), 100, 0.5, Load.Progress.NONE);
     assertThat(paced.failures()).isEmpty();
     assertThat(paced.allLatencies().getTotalCount()).isEqualTo(50);
+  }
+
+  @Test
+  void cleaningDeletesInPartsAndRevokesEveryLease(@TempDir Path own) throws IOException {
+    KeySpace space = KeySpace.of(25_000, 10, 300);
+    try (TestNode node = TestNode.start(own, "memory")) {
+      Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), false);
+      try (Load twoClients = Load.connect(connector, List.of(endpoint), space, 2, 1)) {
+        twoClients.prepare(1);
+      }
+      long filledRevision = countAll(endpoint).getHeader().getRevision();
+      Load.clean(connector, endpoint, space);
+      // Finding nothing to remove is no failure.
+      Load.clean(connector, endpoint, space);
+      RangeResponse keys = countAll(endpoint);
+      assertThat(keys.getCount()).isZero();
+      assertThat(keys.getHeader().getRevision()).isEqualTo(filledRevision + 3);
+      LeaseLeasesResponse leases =
+          connector.call(
+              endpoint,
+              "/etcdserverpb.Lease/LeaseLeases",
+              LeaseLeasesRequest.getDefaultInstance(),
+              LeaseLeasesResponse.parser());
+      assertThat(leases.getLeasesList()).isEmpty();
+    }
+  }
+
+  private static RangeResponse countAll(Endpoint server) throws IOException {
+    ByteString zero = ByteString.copyFrom(new byte[1]);
+    RangeRequest all =
+        RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).setCountOnly(true).build();
+    return connector.call(server, "/etcdserverpb.KV/Range", all, RangeResponse.parser());
   }
 
   @Test

@@ -3,8 +3,11 @@ package io.mooring.bench.load;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
 
 /**
@@ -30,6 +33,9 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
   /** Values in one block of a store must not overlap in the pool, or the block would compress. */
   private static final int POOL_BYTES = 2 << 20;
 
+  /** A server may refuse a larger delete, or let its other clients wait for it. */
+  private static final int DELETE_KEYS = 10_000;
+
   /** Creates a key space whose random bytes follow from a fixed seed. */
   public static KeySpace of(int count, int valueBytes, int leases) {
     byte[] pool = new byte[POOL_BYTES + valueBytes];
@@ -40,6 +46,21 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
   /** Returns the request that deletes all keys of a key space. */
   public static DeleteRangeRequest deleteAll() {
     return delete(PREFIX);
+  }
+
+  /** Returns small requests that together delete what {@link #deleteAll} does. */
+  List<DeleteRangeRequest> deleteInParts() {
+    List<DeleteRangeRequest> parts = new ArrayList<>();
+    DeleteRangeRequest.Builder rest = deleteAll().toBuilder();
+    for (long end = DELETE_KEYS; end < count; end += DELETE_KEYS) {
+      ByteBuf key = Unpooled.buffer(KEY_BYTES);
+      writeKey(key, end);
+      ByteString boundary = ByteString.copyFrom(key.nioBuffer());
+      parts.add(rest.clone().setRangeEnd(boundary).build());
+      rest.setKey(boundary);
+    }
+    parts.add(rest.build());
+    return parts;
   }
 
   /** Returns the request that deletes a prefix whose only slash is at its end. */

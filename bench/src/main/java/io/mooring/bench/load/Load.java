@@ -3,7 +3,6 @@ package io.mooring.bench.load;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
-import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
@@ -135,19 +134,29 @@ public final class Load implements AutoCloseable {
   /**
    * Deletes the keys and leases of the benchmark; for servers that others use.
    *
-   * @param clients how many clients had leases
+   * @throws IOException names the first request that failed
    */
-  public static void clean(Connector connector, Endpoint server, int clients) throws IOException {
-    for (String prefix : List.of(KeySpace.PREFIX, Writes.Increment.PREFIX, FanOut.PREFIX)) {
-      DeleteRangeRequest all = KeySpace.delete(prefix);
-      connector.call(server, "/etcdserverpb.KV/DeleteRange", all, DeleteRangeResponse.parser());
+  public static void clean(Connector connector, Endpoint server, KeySpace space)
+      throws IOException {
+    List<DeleteRangeRequest> deletes = new ArrayList<>(space.deleteInParts());
+    deletes.add(KeySpace.delete(Writes.Increment.PREFIX));
+    deletes.add(KeySpace.delete(FanOut.PREFIX));
+    for (DeleteRangeRequest delete : deletes) {
+      connector.call(server, "/etcdserverpb.KV/DeleteRange", delete, DeleteRangeResponse.parser());
     }
-    for (int i = 0; i < clients; i++) {
-      LeaseRevokeRequest revoke =
-          LeaseRevokeRequest.newBuilder().setID(Operation.FIRST_LEASE + i).build();
-      connector.call(
-          server, "/etcdserverpb.Lease/LeaseRevoke", revoke, LeaseRevokeResponse.parser());
-    }
+    new Load(connector, List.of(server), space).revokeLeases();
+  }
+
+  private void revokeLeases() throws IOException {
+    LeaseRevokeRequest.Builder revoke = LeaseRevokeRequest.newBuilder();
+    Bulk leases =
+        new Bulk(
+            "/etcdserverpb.Lease/LeaseRevoke",
+            space.leases(),
+            LOADING_CALLS,
+            (out, number) ->
+                out.writeBytes(revoke.setID(Operation.FIRST_LEASE + number).build().toByteArray()));
+    await(leases.start(), LOADING_SECONDS);
   }
 
   /**
@@ -274,8 +283,10 @@ public final class Load implements AutoCloseable {
 
     @Override
     public void end(int status, String reason) {
-      // An earlier benchmark that was killed may have left its leases.
-      if (status != OK && !reason.contains("lease already exists")) {
+      // A benchmark that was killed leaves its leases; one that is interrupted has not granted all.
+      if (status != OK
+          && !reason.contains("lease already exists")
+          && !reason.contains("lease not found")) {
         done.completeExceptionally(new IOException(path + ": " + reason));
       }
       ended++;
