@@ -57,21 +57,22 @@ public record Verdict(String headline, String support) {
   }
 
   private static String compared(Metric lead, String best, List<String> others) {
+    boolean asRatios =
+        lead.moreIsBetter() && others.stream().allMatch(other -> lead.median(other) > 0);
     List<String> parts = new ArrayList<>();
     for (String other : others) {
       double factor = factor(lead, best, other);
-      parts.add(
-          lead.moreIsBetter() ? times(factor) + " " + other : lead.text(other) + " of " + other);
+      parts.add(asRatios ? times(factor) + " " + other : lead.text(other) + " of " + other);
     }
-    return (lead.moreIsBetter() ? "" : "against ") + join(parts);
+    return (asRatios ? "" : "against ") + join(parts);
   }
 
-  /** Returns how many times better the first target is than the second. */
+  /** Returns how many times better the first target is than the second; may be infinite. */
   private static double factor(Metric metric, String one, String other) {
     double better = metric.median(one);
     double worse = metric.median(other);
     double factor = metric.moreIsBetter() ? better / worse : worse / better;
-    return Double.isFinite(factor) ? factor : 1;
+    return Double.isNaN(factor) ? 1 : factor;
   }
 
   private static String support(Section section, String winner) {

@@ -71,6 +71,15 @@ class ReportTest {
   }
 
   @Test
+  void aMedianOfZeroIsNoTie() {
+    Metric rate = new Metric("Throughput", "", Unit.PER_SECOND, true).add("a", 300).add("b", 0);
+    assertThat(Verdict.of(section(rate)).headline())
+        .isEqualTo("a suits this load best: 300/s, against 0/s of b.");
+    rate.add("b", 0).add("b", 300);
+    assertThat(Verdict.of(section(rate)).headline()).startsWith("No clear winner");
+  }
+
+  @Test
   void namesNoWinnerWhenTheRoundsOverlap() {
     Metric close =
         new Metric("Throughput", "", Unit.PER_SECOND, true)
