@@ -34,7 +34,7 @@ class ReadinessTest {
   void aStartingMemberIsNotReadyBeforeItListens() throws Exception {
     CompletableFuture<TestNode> started = CompletableFuture.supplyAsync(this::start);
     try {
-      MemberFixture.await(() -> started.isDone() || accepts(metricsPort));
+      MemberFixture.await(() -> started.isDone() || metricsUrlAnswers());
       while (!started.isDone()) {
         for (String path : new String[] {"/readyz", "/health"}) {
           if (get(path).statusCode() == 200) {
@@ -85,6 +85,16 @@ class ReadinessTest {
   private HttpResponse<String> get(String path) throws IOException, InterruptedException {
     URI url = URI.create("http://127.0.0.1:" + metricsPort + path);
     return http.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString());
+  }
+
+  /** A connection alone says too little: a start binds each port briefly, to see if it is free. */
+  private boolean metricsUrlAnswers() throws InterruptedException {
+    try {
+      get("/livez");
+      return true;
+    } catch (IOException notYet) {
+      return false;
+    }
   }
 
   private static boolean accepts(int port) throws IOException {
