@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Load implements AutoCloseable {
 
+  private static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";
   private static final int LOADING_CALLS = 256;
   private static final int LOADING_TXNS = 16;
   private static final int TXN_KEYS = 100;
@@ -151,7 +152,7 @@ public final class Load implements AutoCloseable {
     LeaseRevokeRequest.Builder revoke = LeaseRevokeRequest.newBuilder();
     Bulk leases =
         new Bulk(
-            "/etcdserverpb.Lease/LeaseRevoke",
+            REVOKE,
             space.leases(),
             LOADING_CALLS,
             (out, number) ->
@@ -284,9 +285,8 @@ public final class Load implements AutoCloseable {
     @Override
     public void end(int status, String reason) {
       // A benchmark that was killed leaves its leases; one that is interrupted has not granted all.
-      if (status != OK
-          && !reason.contains("lease already exists")
-          && !reason.contains("lease not found")) {
+      String harmless = path.equals(REVOKE) ? "lease not found" : "lease already exists";
+      if (status != OK && !reason.contains(harmless)) {
         done.completeExceptionally(new IOException(path + ": " + reason));
       }
       ended++;
