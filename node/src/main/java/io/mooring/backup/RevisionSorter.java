@@ -1,7 +1,6 @@
 package io.mooring.backup;
 
-import io.mooring.api.error.Code;
-import io.mooring.api.error.TransportError;
+import io.mooring.api.error.MooringError;
 import io.mooring.base.Check;
 import io.mooring.base.OwnerOnly;
 import java.io.IOException;
@@ -154,9 +153,8 @@ final class RevisionSorter implements AutoCloseable {
 
   private FileChannel openFile() throws IOException {
     if (Files.getFileStore(directory).getUsableSpace() - memory.position() < RESERVED_DISK_BYTES) {
-      throw new TransportError(
-              Code.RESOURCE_EXHAUSTED,
-              "mooring: too little space in " + directory + " to sort the keys of the store")
+      throw MooringError.NO_TEMPORARY_SPACE
+          .error(directory + " to sort the keys of the store")
           .exception();
     }
     FileChannel open = file;

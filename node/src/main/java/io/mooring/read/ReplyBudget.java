@@ -1,6 +1,7 @@
 package io.mooring.read;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
@@ -20,9 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ReplyBudget {
 
   /** Refuses a read, or a write before it is proposed, while the budget is used up. */
-  public static final WireError REFUSAL =
-      new TransportError(
-          Code.RESOURCE_EXHAUSTED, "mooring: too many bytes of replies are in flight");
+  public static final WireError REFUSAL = MooringError.TOO_MANY_REPLY_BYTES.error();
 
   /**
    * Answers a write that was applied, but whose reply did not fit the budget or could not be read

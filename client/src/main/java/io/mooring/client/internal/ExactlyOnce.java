@@ -173,7 +173,7 @@ public final class ExactlyOnce {
                 }
                 if (error == null) {
                   send(take(lease));
-                } else if (Failure.isTransient(error) && !transport.settings.failFast) {
+                } else if (Failure.isUnanswered(error) && !transport.settings.failFast) {
                   transport.loop.schedule(Backoff.delayNs(1), this::begin);
                 } else {
                   fail(Transport.unwrap(error));

@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.MooringError;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import io.netty.channel.ConnectTimeoutException;
@@ -39,6 +40,8 @@ record Failure(
           .collect(Collectors.toMap(EtcdError::text, Function.identity(), (first, same) -> first));
 
   private record Verdict(Remedy remedy, Reason reason, boolean mayBeApplied) {
+    static final Verdict UNRECOGNIZED = new Verdict(Remedy.NONE, Reason.REFUSED, true);
+
     static Verdict refused(Reason reason) {
       return new Verdict(Remedy.NONE, reason, false);
     }
@@ -106,31 +109,27 @@ record Failure(
       case PERMISSION_DENIED -> Verdict.refused(Reason.PERMISSION_DENIED);
       case UNAUTHENTICATED -> Verdict.refused(Reason.UNAUTHENTICATED);
       case FAILED_PRECONDITION, UNIMPLEMENTED -> Verdict.refused(Reason.REFUSED);
-      case RESOURCE_EXHAUSTED -> exhausted(text);
+      case RESOURCE_EXHAUSTED ->
+          MooringError.of(text).map(Failure::judge).orElse(Verdict.UNRECOGNIZED);
       case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> Verdict.unknown(Remedy.OTHER_MEMBER);
       default ->
           // etcd passes on the errors of Go's contexts when a member stops.
           text.isEmpty() || text.contains("context ")
               ? Verdict.unknown(Remedy.RETRY)
-              : new Verdict(Remedy.NONE, Reason.REFUSED, true);
+              : Verdict.UNRECOGNIZED;
     };
   }
 
-  private static Verdict exhausted(String text) {
-    if (text.startsWith("grpc: received message")) {
-      return Verdict.refused(Reason.INVALID_REQUEST);
-    }
-    if (text.startsWith("mooring: too little ") && text.contains(" space")) {
-      return Verdict.refused(Reason.NO_SPACE);
-    }
-    return text.startsWith("mooring: too many large requests")
-            || text.startsWith("mooring: too many bytes of replies")
-        ? Verdict.notApplied(Remedy.RETRY)
-        : new Verdict(Remedy.NONE, Reason.REFUSED, true);
+  private static Verdict judge(MooringError error) {
+    return switch (error) {
+      case MESSAGE_TOO_LARGE -> Verdict.refused(Reason.INVALID_REQUEST);
+      case NO_DISK_SPACE, NO_TEMPORARY_SPACE -> Verdict.refused(Reason.NO_SPACE);
+      case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES -> Verdict.notApplied(Remedy.RETRY);
+    };
   }
 
   /** Whether a call has failed for want of an answer, rather than by a refusal. */
-  static boolean isTransient(Throwable error) {
+  static boolean isUnanswered(Throwable error) {
     return Transport.unwrap(error) instanceof MooringException failure
         && (failure.reason() == Reason.UNAVAILABLE || failure.reason() == Reason.OUTCOME_UNKNOWN);
   }

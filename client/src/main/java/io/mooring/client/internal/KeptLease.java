@@ -245,7 +245,7 @@ public final class KeptLease {
             .whenComplete(
                 (nothing, error) -> {
                   revoked.complete(null);
-                  if (error != null && Failure.isTransient(error) && !transport.isClosing()) {
+                  if (error != null && Failure.isUnanswered(error) && !transport.isClosing()) {
                     transport.loop.schedule(Backoff.delayNs(failed + 1), () -> revoke(failed + 1));
                   }
                 });

@@ -222,7 +222,7 @@ public final class Subscription {
                   }
                   if (error == null && read.getHeader().getRevision() < existed) {
                     onHistoryReplaced();
-                  } else if (error != null && Failure.isTransient(error)) {
+                  } else if (error != null && Failure.isUnanswered(error)) {
                     retryLater();
                   }
                 });

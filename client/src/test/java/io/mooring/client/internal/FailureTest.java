@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.error.WireError;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,13 @@ class FailureTest {
     Failure failure = refusal(error.code(), error.text());
     assertThat(failure.mayBeApplied()).isFalse();
     assertThat(failure.remedy()).isNotEqualTo(Failure.Remedy.NONE);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void mooringsOwnRefusalsPrecedeTheProposal(MooringError refusal) {
+    WireError error = refusal.error("details");
+    assertThat(refusal(error.code(), error.text()).mayBeApplied()).isFalse();
   }
 
   @Test

@@ -1,10 +1,9 @@
 package io.mooring.net.grpc;
 
 import com.google.protobuf.MessageLite;
-import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.error.TransportError;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReplyBuffer;
@@ -156,13 +155,8 @@ public abstract class Call<Q extends MessageLite> {
   /** Ends the call because of a message above the limit, with the text of grpc-go. */
   public final void refuseSize(long messageBytes) {
     refuseMessage(
-        new TransportError(
-            Code.RESOURCE_EXHAUSTED,
-            "grpc: received message larger than max ("
-                + messageBytes
-                + " vs. "
-                + calls.maxMessageBytes()
-                + ")"));
+        MooringError.MESSAGE_TOO_LARGE.error(
+            "larger than max (" + messageBytes + " vs. " + calls.maxMessageBytes() + ")"));
   }
 
   /** Reports that the client has sent its last request message. It may still read replies. */

@@ -8,6 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import java.io.ByteArrayInputStream;
@@ -60,13 +61,8 @@ final class Codec {
     try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
       byte[] all = in.readNBytes(maxBytes + 1);
       if (all.length > maxBytes) {
-        throw new TransportError(
-                Code.RESOURCE_EXHAUSTED,
-                "grpc: received message after decompression larger than max ("
-                    + all.length
-                    + " vs. "
-                    + maxBytes
-                    + ")")
+        throw MooringError.MESSAGE_TOO_LARGE
+            .error("after decompression larger than max (" + all.length + " vs. " + maxBytes + ")")
             .exception();
       }
       return all;

@@ -1,7 +1,6 @@
 package io.mooring.net.grpc;
 
-import io.mooring.api.error.Code;
-import io.mooring.api.error.TransportError;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
@@ -27,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class RequestBudget {
 
   /** Refuses a call because too many others wait for a share. Nothing of it was carried out. */
-  public static final WireError REFUSAL =
-      new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: too many large requests are waiting");
+  public static final WireError REFUSAL = MooringError.TOO_MANY_LARGE_REQUESTS.error();
 
   private final int maxMessageBytes;
   private final long maxBytes;
