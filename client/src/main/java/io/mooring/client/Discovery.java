@@ -1,6 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
+import io.mooring.client.internal.RegistryKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -77,7 +78,7 @@ public final class Discovery implements AutoCloseable {
   }
 
   private Watcher watch(@Nullable Steps retries) {
-    String prefix = RegistryFormat.prefix(RegistryFormat.SERVING, name);
+    String prefix = RegistryKeys.prefix(RegistryKeys.SERVING, name);
     return client.watch(Watch.prefix(prefix).withListing(), new Follower(retries));
   }
 
@@ -109,7 +110,7 @@ public final class Discovery implements AutoCloseable {
         String key = event.key().toString();
         byKey.remove(key);
         if (event.type() == WatchEvent.Type.PUT) {
-          RegistryFormat.read(RegistryFormat.SERVING, event.keyValue())
+          RegistryFormat.read(RegistryKeys.SERVING, event.keyValue())
               .ifPresent(instance -> byKey.put(key, instance));
         }
       }

@@ -1,75 +1,117 @@
 package io.mooring.client;
 
-import static io.mooring.client.RegistryFormat.SERVING;
-import static io.mooring.client.RegistryFormat.STANDBY;
+import static io.mooring.client.internal.RegistryKeys.CONTROL;
+import static io.mooring.client.internal.RegistryKeys.SERVING;
+import static io.mooring.client.internal.RegistryKeys.STANDBY;
 
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.InstanceValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the two keys of one instance, serving and standby, match what its {@link Registration}
- * wants: one of them while it is open, and neither afterwards.
+ * wants: one of them while it is open, and neither afterwards or while a newer process has the id.
  *
  * <p>Each write is conditional on the mod revisions of both keys, and reads them if they differ. So
  * a write can be repeated after a lost response, and one that arrives late overwrites nothing
- * newer. One write is under way at a time; changes that come meanwhile go into the next.
+ * newer. A put is also conditional on the control key, so it never undoes a drain. One write is
+ * under way at a time; changes that come meanwhile go into the next.
+ *
+ * <pre>
+ *   state     event                                                    next state
+ *   DUE       the registrar has a lease and capacity for a write       WRITING
+ *   WRITING   a change (*)                                             OUTDATED
+ *             the keys are as wanted                                   SETTLED, or GONE if closed
+ *             the condition has failed, and the keys are not as wanted DUE
+ *             an error                                                 PAUSED, or GONE (**)
+ *   OUTDATED  a response                                               DUE
+ *             an error                                                 PAUSED, or GONE (**)
+ *   PAUSED    the backoff is over                                      DUE
+ *   SETTLED   a change (*), or the key is deleted or changes its lease DUE
+ *
+ *   (*)  of the registration, its control key, or the client's lease
+ *   (**) the client is closed, or the registration is closed and was never stored
+ * </pre>
  *
  * <p>It runs on the steps of its {@link Registrar}.
  */
 final class Publication {
 
+  private enum State {
+    DUE,
+    WRITING,
+    OUTDATED,
+    PAUSED,
+    SETTLED,
+    GONE
+  }
+
+  /**
+   * What the last response showed of a key.
+   *
+   * @param ours whether it is on a lease of this client
+   * @param since as in {@link Seniority}
+   */
+  private record Seen(long modRevision, long lease, boolean ours, long since) {
+    static final Seen ABSENT = new Seen(0, 0, false, 0);
+
+    /** A key without a lease belongs to no process. */
+    boolean isForeign() {
+      return lease != 0 && !ours;
+    }
+  }
+
+  /** Who waits for a write; {@code status} is that of a call that changes nothing else. */
+  private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
+
+  /** One attempt to store {@code asked}, which the control key has turned into {@code value}. */
+  private record Offer(ServiceInstance asked, InstanceValue value, Session session) {}
+
+  /** What a write does if its condition fails. */
+  private record Reads(Get serving, Get standby, Get control) {}
+
   private final Registrar registrar;
   private final MooringClient client;
   private final Steps steps;
 
+  private State state = State.DUE;
   private @Nullable Registration owner;
+  private Seniority seniority = new Seniority();
   private ServiceInstance wanted;
 
-  /** What {@link #wanted} was at the last write that succeeded. */
-  private ServiceInstance accepted;
+  /**
+   * Replaces a {@link #wanted} that can never be stored: the last stored one, and any new status.
+   */
+  private ServiceInstance fallback;
 
   private volatile ServiceInstance published;
 
   /** The callers whose change is in no write yet, or in one that failed. */
-  private List<CompletableFuture<Void>> waiting = new ArrayList<>();
+  private List<Caller> waiting = new ArrayList<>();
 
   private Seen serving = Seen.ABSENT;
   private Seen standby = Seen.ABSENT;
-  private Steps.@Nullable Watching ownKey;
-  private boolean writing;
-  private boolean writeAgain;
+  private ControlValue control = ControlValue.NONE;
+  private long controlRevision;
 
-  /**
-   * Whether the write replaces another process's instance with this id. One that only restores a
-   * deleted key does not, or two processes with different statuses would displace each other for
-   * ever.
-   */
-  private boolean displacing;
+  /** While {@link State#SETTLED}, follows the key of whichever process has the id. */
+  private Steps.@Nullable Watching holder;
 
   /** The session of a put that got no response, and may still be applied. */
   private @Nullable Session latePut;
-
-  /** What the last response showed of a key; {@code ours} if it is on a lease of this client. */
-  private record Seen(long modRevision, boolean ours) {
-    static final Seen ABSENT = new Seen(0, false);
-
-    boolean isForeign() {
-      return modRevision != 0 && !ours;
-    }
-  }
 
   Publication(Registrar registrar, MooringClient client, Steps steps, ServiceInstance instance) {
     this.registrar = registrar;
     this.client = client;
     this.steps = steps;
     this.wanted = instance;
-    this.accepted = instance;
+    this.fallback = instance;
     this.published = instance;
   }
 
@@ -89,97 +131,111 @@ final class Publication {
     return owner != null;
   }
 
+  // What the registration wants.
+
   void open(Registration by, ServiceInstance instance, CompletableFuture<Void> stored) {
     owner = by;
-    accepted = instance;
+    seniority = new Seniority();
+    fallback = instance;
     client.latePuts().forget(key(SERVING));
     client.latePuts().forget(key(STANDBY));
-    change(by, old -> instance, stored);
+    update(by, instance, stored);
   }
 
-  void change(Registration by, UnaryOperator<ServiceInstance> how, CompletableFuture<Void> stored) {
-    if (!by.equals(owner)) {
-      stored.completeExceptionally(
-          new MooringException(
-              Reason.CLOSED, "the registration of " + key(SERVING) + " is closed"));
-      return;
+  void update(Registration by, ServiceInstance instance, CompletableFuture<Void> stored) {
+    if (checkOpen(by, stored)) {
+      wanted = instance;
+      await(new Caller(stored, null));
     }
-    wanted = how.apply(wanted);
-    await(stored);
+  }
+
+  void setStatus(Registration by, Status status, CompletableFuture<Void> stored) {
+    if (checkOpen(by, stored)) {
+      wanted = with(status, wanted);
+      fallback = with(status, fallback);
+      await(new Caller(stored, status));
+    }
   }
 
   void close(Registration by, CompletableFuture<Void> removed) {
     if (by.equals(owner)) {
       owner = null;
-      await(removed);
-    } else if (owner == null && (writing || !waiting.isEmpty())) {
-      await(removed);
+    }
+    if (owner == null && state != State.GONE) {
+      await(new Caller(removed, null));
     } else {
       removed.complete(null);
     }
   }
 
-  private void await(CompletableFuture<Void> written) {
-    waiting.removeIf(CompletableFuture::isDone);
-    waiting.add(written);
+  private boolean checkOpen(Registration by, CompletableFuture<Void> stored) {
+    boolean open = by.equals(owner) && state != State.GONE;
+    if (!open) {
+      stored.completeExceptionally(
+          new MooringException(
+              Reason.CLOSED, "the registration of " + key(SERVING) + " is closed"));
+    }
+    return open;
+  }
+
+  private void await(Caller caller) {
+    waiting.removeIf(earlier -> earlier.future().isDone());
+    waiting.add(caller);
     rewrite();
   }
 
+  /** Has the keys written after a change. */
   void rewrite() {
-    displacing = true;
+    switch (state) {
+      case DUE, SETTLED -> becomeDue();
+      case WRITING -> state = State.OUTDATED;
+      case OUTDATED, PAUSED, GONE -> {}
+    }
+  }
+
+  private void becomeDue() {
+    if (holder != null) {
+      holder.close();
+      holder = null;
+    }
+    state = State.DUE;
     registrar.schedule(this);
   }
 
-  /** Tells the callers, or else the log, why the instance cannot be written. */
+  /** Tells the callers and the log why the instance cannot be written now. It stays wanted. */
   void refused(MooringException error) {
-    if (waiting.isEmpty() && error.reason() != Reason.CLOSED) {
+    if (error.reason() != Reason.CLOSED && seniority.isEstablished()) {
       registrar.warnRefused(key(SERVING), error);
     }
-    wanted = accepted;
-    takeWaiting().forEach(caller -> caller.completeExceptionally(error));
+    takeWaiting().forEach(caller -> caller.future().completeExceptionally(error));
   }
 
-  /** Begins to store the instance, and returns whether a write has begun. */
-  boolean put(Session session, @Nullable String control) {
-    if (!beginWrite()) {
-      return false;
+  // Writes.
+
+  /** Begins to store the instance, unless a newer process has its id. */
+  void put(Session session) {
+    if (isOutranked()) {
+      delete();
+      return;
     }
-    ServiceInstance asked = wanted;
-    ServiceInstance target = control == null ? asked : obey(asked, control);
-    boolean up = target.status() == Status.UP;
-    String key = key(up ? SERVING : STANDBY);
-    String value = RegistryFormat.encode(target);
-    Seen other = up ? standby : serving;
-    Txn txn = ifUnchanged().then(Put.of(key, value).withLease(session.leaseId()));
-    if (other.modRevision() != 0) {
-      txn = txn.then(Delete.key(key(up ? STANDBY : SERVING)));
+    for (Seen key : List.of(serving, standby)) {
+      if (key.isForeign()) {
+        seniority.displace(key.lease(), key.since());
+      }
     }
-    send(
-        txn,
-        session,
-        (done, found) -> {
-          if (done.succeeded()) {
-            serving = up ? new Seen(done.revision(), true) : Seen.ABSENT;
-            standby = up ? Seen.ABSENT : new Seen(done.revision(), true);
-          } else if (!displacing && (serving.isForeign() || standby.isForeign())) {
-            watch(key(serving.isForeign() ? SERVING : STANDBY), done.revision());
-            return true;
-          } else if (found.size() != 1 || !matches(found.get(0), key, value, session)) {
-            return false;
-          }
-          accepted = asked;
-          published = target;
-          watch(key, done.revision());
-          return true;
-        });
-    return true;
+    Offer offer = offer(wanted, session);
+    InstanceValue value = offer.value();
+    Txn txn =
+        ifUnchanged(Compare.modRevision(key(CONTROL)).isEqualTo(controlRevision))
+            .then(Put.of(key(value.directory()), value.json()).withLease(session.leaseId()));
+    if ((value.serving() ? standby : serving).modRevision() != 0) {
+      txn = txn.then(Delete.key(key(value.otherDirectory())));
+    }
+    send(txn, offer);
   }
 
-  /** Begins to delete the keys that are ours, and returns whether a write has begun. */
-  boolean delete() {
-    if (!beginWrite()) {
-      return false;
-    }
+  /** Begins to delete the keys that are ours. */
+  void delete() {
     Txn txn = ifUnchanged();
     if (serving.ours()) {
       txn = txn.then(Delete.key(key(SERVING)));
@@ -187,133 +243,161 @@ final class Publication {
     if (standby.ours()) {
       txn = txn.then(Delete.key(key(STANDBY)));
     }
-    send(
-        txn,
-        null,
-        (done, found) -> {
-          if (!done.succeeded() && (serving.ours() || standby.ours())) {
-            return false;
-          }
-          serving = Seen.ABSENT;
-          standby = Seen.ABSENT;
-          if (owner == null && !writeAgain) {
-            forget();
-          }
-          return true;
-        });
-    return true;
+    send(txn, null);
   }
 
-  private boolean beginWrite() {
-    if (writing) {
-      writeAgain = true;
-      return false;
-    }
-    writing = true;
-    if (ownKey != null) {
-      ownKey.close();
-      ownKey = null;
-    }
-    return true;
+  private Offer offer(ServiceInstance asked, Session session) {
+    InstanceValue own = RegistryFormat.encode(asked, seniority.since());
+    return new Offer(asked, control.applyTo(own), session);
   }
 
-  private Txn ifUnchanged() {
-    return Txn.when(
-        Compare.modRevision(key(SERVING)).isEqualTo(serving.modRevision()),
-        Compare.modRevision(key(STANDBY)).isEqualTo(standby.modRevision()));
+  private Txn ifUnchanged(Compare... more) {
+    List<Compare> all = new ArrayList<>(List.of(more));
+    all.add(Compare.modRevision(key(SERVING)).isEqualTo(serving.modRevision()));
+    all.add(Compare.modRevision(key(STANDBY)).isEqualTo(standby.modRevision()));
+    return Txn.when(all.toArray(Compare[]::new));
   }
 
-  /** Judges a response. */
-  private interface Verdict {
-    /**
-     * Returns whether the store is as wanted.
-     *
-     * @param found the keys that exist, if the condition failed
-     */
-    boolean isSettled(TxnResult done, List<KeyValue> found);
-  }
-
-  /**
-   * Sends a write, and repeats it until the verdict is good.
-   *
-   * @param session that of a put; null for a delete
-   */
-  private void send(Txn write, @Nullable Session session, Verdict verdict) {
-    Get readServing = Get.key(key(SERVING));
-    Get readStandby = Get.key(key(STANDBY));
-    List<CompletableFuture<Void>> callers = takeWaiting();
+  /** Sends a put, or without an offer a delete. */
+  private void send(Txn write, @Nullable Offer offer) {
+    state = State.WRITING;
+    List<Caller> callers = takeWaiting();
+    Seniority sender = seniority;
+    Reads reads = new Reads(Get.key(key(SERVING)), Get.key(key(STANDBY)), Get.key(key(CONTROL)));
+    Txn txn = write.otherwise(reads.serving(), reads.standby());
     steps.then(
-        client.attempt(write.otherwise(readServing, readStandby)),
+        client.attempt(offer == null ? txn : txn.otherwise(reads.control())),
         done -> {
-          List<KeyValue> found = new ArrayList<>();
           if (!done.succeeded()) {
-            serving = see(done.result(readServing).first(), found);
-            standby = see(done.result(readStandby).first(), found);
+            serving = see(done.result(reads.serving()).first());
+            standby = see(done.result(reads.standby()).first());
           }
-          boolean settled = verdict.isSettled(done, found);
-          if (settled) {
-            displacing = writeAgain;
-            callers.forEach(caller -> caller.complete(null));
+          boolean asWanted = offer == null ? deleted(done) : stored(done, reads, offer);
+          if (asWanted) {
+            if (offer != null) {
+              sender.establish();
+            }
+            callers.forEach(caller -> caller.future().complete(null));
           } else {
-            waiting.addAll(callers);
+            waiting.addAll(0, callers);
           }
-          endWrite(!settled);
+          if (asWanted && state == State.WRITING) {
+            settle(done.revision());
+          } else {
+            becomeDue();
+          }
+          registrar.writeReturned();
         },
-        error -> failed(error, session, callers));
+        error -> failed(error, offer, callers));
   }
 
-  private void failed(
-      MooringException error, @Nullable Session session, List<CompletableFuture<Void>> callers) {
-    waiting.addAll(callers);
-    if (session != null && error.reason() == Reason.NOT_FOUND) {
-      registrar.leaseIsGone(session);
-      endWrite(true);
+  /** Takes in the response to a delete, and returns whether the keys are as wanted. */
+  private boolean deleted(TxnResult done) {
+    if (done.succeeded()) {
+      serving = serving.ours() ? Seen.ABSENT : serving;
+      standby = standby.ours() ? Seen.ABSENT : standby;
+    }
+    return !hasKey() && (owner == null || isOutranked());
+  }
+
+  /** Takes in the response to a put, and returns whether the keys are as wanted. */
+  private boolean stored(TxnResult done, Reads reads, Offer offer) {
+    InstanceValue value = offer.value();
+    long lease = offer.session().leaseId();
+    if (done.succeeded()) {
+      Seen written = new Seen(done.revision(), lease, true, 0);
+      serving = value.serving() ? written : Seen.ABSENT;
+      standby = value.serving() ? Seen.ABSENT : written;
+    } else {
+      seeControl(done.result(reads.control()).first());
+      // An earlier attempt, or a member that applies the control key, may have done the work.
+      value = offer(offer.asked(), offer.session()).value();
+      Bytes json = Bytes.of(value.json());
+      if ((value.serving() ? standby : serving).modRevision() != 0
+          || done.result(value.serving() ? reads.serving() : reads.standby())
+              .first()
+              .filter(key -> key.lease() == lease && key.value().equals(json))
+              .isEmpty()) {
+        return false;
+      }
+    }
+    published = RegistryFormat.decode(value.directory(), key(value.directory()), value.json());
+    fallback = offer.asked();
+    for (Caller later : waiting) {
+      fallback = later.status() == null ? fallback : with(later.status(), fallback);
+    }
+    return true;
+  }
+
+  private void failed(MooringException error, @Nullable Offer offer, List<Caller> callers) {
+    boolean dropped =
+        offer != null
+            && error.reason() == Reason.INVALID_REQUEST
+            && dropUpdate(offer.asked(), callers, error);
+    waiting.addAll(0, callers);
+    if (offer != null && error.reason() == Reason.NOT_FOUND) {
+      registrar.leaseIsGone(offer.session());
+      resume();
       return;
     }
-    if (session != null && error.reason() == Reason.OUTCOME_UNKNOWN) {
-      latePut = session;
+    if (offer != null && error.reason() == Reason.OUTCOME_UNKNOWN) {
+      latePut = offer.session();
     }
-    if (!Steps.isTransient(error)) {
+    if (!Steps.isTransient(error) && !dropped) {
       refused(error);
-      if (owner == null || error.reason() == Reason.CLOSED) {
-        writeAgain = false;
+      if (error.reason() == Reason.CLOSED || (owner == null && !mayHaveKey())) {
         forget();
-        endWrite(false);
+        registrar.writeReturned();
         return;
       }
     }
     // The pause counts as a part of the write, which paces the other publications, too.
-    steps.retry(() -> endWrite(true));
+    state = State.PAUSED;
+    steps.retry(this::resume);
   }
 
-  private void endWrite(boolean unsettled) {
-    writing = false;
-    if (unsettled || writeAgain) {
-      writeAgain = false;
-      registrar.schedule(this);
+  /**
+   * Gives up an update that is too large, but not the changes around it. Returns whether something
+   * else is wanted now.
+   */
+  private boolean dropUpdate(ServiceInstance asked, List<Caller> callers, MooringException error) {
+    if (with(asked.status(), wanted).equals(asked)) {
+      wanted = fallback;
     }
+    for (Caller caller : callers) {
+      if (caller.status() == null) {
+        caller.future().completeExceptionally(error);
+      }
+    }
+    return !asked.equals(wanted);
+  }
+
+  private void resume() {
+    becomeDue();
     registrar.writeReturned();
   }
 
-  private Seen see(Optional<KeyValue> key, List<KeyValue> found) {
-    key.ifPresent(found::add);
-    return key.map(it -> new Seen(it.modRevision(), registrar.ownsLease(it.lease())))
-        .orElse(Seen.ABSENT);
-  }
-
-  private static boolean matches(KeyValue found, String key, String value, Session session) {
-    return found.lease() == session.leaseId()
-        && found.key().equals(Bytes.of(key))
-        && found.value().equals(Bytes.of(value));
-  }
-
-  private void watch(String key, long revision) {
-    ownKey =
+  private void settle(long revision) {
+    if (owner == null) {
+      forget();
+      return;
+    }
+    state = State.SETTLED;
+    if (!hasKey() && seniority.yieldId()) {
+      Steps.warn(
+          "a newer process has registered " + key(SERVING) + "; this one waits for it to leave");
+    }
+    boolean onStandby = hasKey() ? standby.ours() : outranks(standby);
+    long lease = (onStandby ? standby : serving).lease();
+    holder =
         steps.watch(
             client,
-            Watch.key(key).fromRevision(revision + 1),
+            Watch.key(key(onStandby ? STANDBY : SERVING)).fromRevision(revision + 1),
             update -> {
-              if (update.events().stream().anyMatch(it -> it.type() == WatchEvent.Type.DELETE)) {
+              if (update.events().stream()
+                  .anyMatch(
+                      it ->
+                          it.type() == WatchEvent.Type.DELETE || it.keyValue().lease() != lease)) {
                 restore();
               }
             },
@@ -326,14 +410,15 @@ final class Publication {
 
   /** Writes the instance if neither key exists, and otherwise learns what they hold. */
   private void restore() {
-    if (owner != null) {
+    if (state == State.SETTLED) {
       serving = Seen.ABSENT;
       standby = Seen.ABSENT;
-      registrar.schedule(this);
+      becomeDue();
     }
   }
 
   private void forget() {
+    state = State.GONE;
     registrar.remove(this);
     if (latePut != null) {
       client.latePuts().undo(key(SERVING), latePut);
@@ -341,22 +426,61 @@ final class Publication {
     }
   }
 
-  private ServiceInstance obey(ServiceInstance instance, String control) {
-    try {
-      return RegistryFormat.controlled(instance, control);
-    } catch (IllegalArgumentException e) {
-      Steps.warn("ignoring " + key(RegistryFormat.CONTROL), e);
-      return instance;
-    }
+  // What the store holds.
+
+  private boolean hasKey() {
+    return serving.ours() || standby.ours();
   }
 
-  private List<CompletableFuture<Void>> takeWaiting() {
-    List<CompletableFuture<Void>> taken = waiting;
+  private boolean mayHaveKey() {
+    return hasKey() || seniority.isEstablished() || latePut != null;
+  }
+
+  private boolean isOutranked() {
+    return outranks(serving) || outranks(standby);
+  }
+
+  private boolean outranks(Seen key) {
+    return key.isForeign() && seniority.yieldsTo(key.lease(), key.since());
+  }
+
+  private Seen see(Optional<KeyValue> found) {
+    return found
+        .map(
+            key ->
+                new Seen(
+                    key.modRevision(),
+                    key.lease(),
+                    registrar.ownsLease(key.lease()),
+                    RegistryFormat.since(key.value().toString())))
+        .orElse(Seen.ABSENT);
+  }
+
+  private void seeControl(Optional<KeyValue> found) {
+    long revision = found.map(KeyValue::modRevision).orElse(0L);
+    try {
+      control =
+          found.map(key -> ControlValue.parse(key.value().toString())).orElse(ControlValue.NONE);
+    } catch (IllegalArgumentException e) {
+      control = ControlValue.NONE;
+      if (revision != controlRevision) {
+        Steps.warn("ignoring " + key(CONTROL), e);
+      }
+    }
+    controlRevision = revision;
+  }
+
+  private List<Caller> takeWaiting() {
+    List<Caller> taken = waiting;
     waiting = new ArrayList<>();
     return taken;
   }
 
   private String key(String directory) {
     return RegistryFormat.key(directory, wanted);
+  }
+
+  private static ServiceInstance with(Status status, ServiceInstance instance) {
+    return instance.toBuilder().status(status).build();
   }
 }

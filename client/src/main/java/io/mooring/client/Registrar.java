@@ -1,9 +1,10 @@
 package io.mooring.client;
 
-import static io.mooring.client.RegistryFormat.CONTROL;
+import static io.mooring.client.internal.RegistryKeys.CONTROL;
 
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.internal.LeaseKeeper;
+import io.mooring.client.internal.RegistryKeys;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,12 +93,30 @@ final class Registrar {
     var unused = unwanted.deregister();
   }
 
-  CompletableFuture<Void> change(
-      Registration owner, Publication publication, UnaryOperator<ServiceInstance> change) {
+  /** Runs a change of a publication, which completes the future that it is given. */
+  CompletableFuture<Void> change(Consumer<CompletableFuture<Void>> change) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
-    steps.run(() -> publication.change(owner, change, stored));
+    steps.run(() -> change.accept(stored));
     failLate(stored, Reason.OUTCOME_UNKNOWN, "the change of a registration");
-    return client.transport().publish(stored);
+    return client
+        .transport()
+        .publish(stored.exceptionallyCompose(e -> CompletableFuture.failedFuture(asPending(e))));
+  }
+
+  /** A refused change is repeated, and only one reason says that a write may yet be applied. */
+  private static Throwable asPending(Throwable error) {
+    if (!(error instanceof MooringException refusal)) {
+      return error;
+    }
+    return switch (refusal.reason()) {
+      case CLOSED, INVALID_REQUEST, OUTCOME_UNKNOWN -> refusal;
+      default ->
+          new MooringException(
+              Reason.OUTCOME_UNKNOWN,
+              "the change of a registration is not stored yet, and will be repeated: "
+                  + refusal.getMessage(),
+              refusal);
+    };
   }
 
   CompletableFuture<Void> deregister(Registration owner, Publication publication) {
@@ -144,7 +163,7 @@ final class Registrar {
     long nowNs = System.nanoTime();
     if (nowNs - quietUntilNs >= 0) {
       quietUntilNs = nowNs + TimeUnit.MINUTES.toNanos(1);
-      Steps.warn("cannot keep " + key + " registered; trying again", error);
+      Steps.warn("cannot write " + key + "; trying again", error);
     }
   }
 
@@ -165,19 +184,25 @@ final class Registrar {
     }
   }
 
-  /** Begins a write, unless the lease or the control keys are missing. Their arrival repeats it. */
+  /**
+   * Begins a write, unless the lease or the watch of the control keys is missing. Their arrival
+   * repeats it.
+   */
   private boolean start(Publication publication) {
     if (!publication.isOwned()) {
-      return publication.delete();
+      publication.delete();
+      return true;
     }
     if (session == null) {
       open();
       return false;
     }
     Service service = services.get(publication.name());
-    return service != null
-        && service.listed
-        && publication.put(session, service.controls.get(publication.id()));
+    if (service == null || !service.listed) {
+      return false;
+    }
+    publication.put(session);
+    return true;
   }
 
   private void open() {
@@ -237,11 +262,10 @@ final class Registrar {
     return services.values().stream().flatMap(it -> it.publications.values().stream()).toList();
   }
 
-  /** This client's instances of one service, and the control keys of that service. */
+  /** This client's instances of one service, and the watch of their control keys. */
   private final class Service {
     final String name;
     final Map<String, Publication> publications = new HashMap<>(2);
-    final Map<String, String> controls = new HashMap<>();
     Steps.Watching controlKeys;
     boolean listed;
 
@@ -251,19 +275,14 @@ final class Registrar {
     }
 
     private Steps.Watching watch() {
-      Watch all = Watch.prefix(RegistryFormat.prefix(CONTROL, name)).withListing();
+      Watch all = Watch.prefix(RegistryKeys.prefix(CONTROL, name)).withListing();
       return steps.watch(client, all, this::changed, this::failed);
     }
 
     private void changed(WatchUpdate update) {
-      int prefixLength = RegistryFormat.prefix(CONTROL, name).length();
+      int prefixLength = RegistryKeys.prefix(CONTROL, name).length();
       for (WatchEvent event : update.events()) {
         String id = event.key().toString().substring(prefixLength);
-        if (event.type() == WatchEvent.Type.PUT) {
-          controls.put(id, event.keyValue().value().toString());
-        } else {
-          controls.remove(id);
-        }
         Publication publication = publications.get(id);
         if (listed && publication != null) {
           publication.rewrite();
@@ -277,12 +296,11 @@ final class Registrar {
 
     private void failed(MooringException error) {
       listed = false;
-      controls.clear();
       closed |= error.reason() == Reason.CLOSED;
       MooringException explained =
           new MooringException(
               error.reason(),
-              "cannot watch " + RegistryFormat.prefix(CONTROL, name) + ": " + error.getMessage(),
+              "cannot watch " + RegistryKeys.prefix(CONTROL, name) + ": " + error.getMessage(),
               error);
       List.copyOf(publications.values()).forEach(publication -> publication.refused(explained));
       if (!closed) {

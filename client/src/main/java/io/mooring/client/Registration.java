@@ -3,7 +3,6 @@ package io.mooring.client;
 import io.mooring.client.internal.Loop;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 
 /**
  * An instance that this client keeps in the {@link Registry}. It returns by itself when its lease
@@ -30,9 +29,13 @@ public final class Registration implements AutoCloseable {
 
   /**
    * Replaces the instance. Changes apply in the order of the calls, and the future completes when
-   * this one or a later one is stored. After the client's timeout it fails with {@code
-   * OUTCOME_UNKNOWN}, and the client goes on trying. After any other failure the instance stays as
-   * it was.
+   * this one or a later one is stored. While a newer process has the id, the change is only
+   * remembered, and the future completes.
+   *
+   * <p>The client repeats a change until it is stored. The future does not wait that long: it fails
+   * with {@code OUTCOME_UNKNOWN} after the client's timeout, or as soon as the cluster refuses, as
+   * for lack of space; the refusal is then its cause. Only with {@code INVALID_REQUEST}, for an
+   * instance that is too large, and with {@code CLOSED} is the change dropped.
    *
    * @throws IllegalArgumentException if the name or the id differs, or a text has an unpaired
    *     surrogate
@@ -43,18 +46,18 @@ public final class Registration implements AutoCloseable {
           "the registration of " + name + "/" + id + " cannot be updated to " + instance);
     }
     ServiceInstance checked = RegistryFormat.checkStorable(instance);
-    return change(old -> checked);
+    return registrar.change(stored -> publication.update(this, checked, stored));
   }
 
   /** Changes the status alone, as {@link #update} does. An operator's drain overrides it. */
   public CompletableFuture<Void> setStatus(ServiceInstance.Status status) {
     Objects.requireNonNull(status, "status");
-    return change(old -> old.toBuilder().status(status).build());
+    return registrar.change(stored -> publication.setStatus(this, status, stored));
   }
 
   /**
-   * Takes the instance out of the registry. The future completes when that is done, or after the
-   * client's timeout, in which case the client goes on trying. It never fails.
+   * Takes the instance out of the registry. The future completes when that is done, or else after
+   * the client's timeout or a refusal, in which case the client goes on trying. It never fails.
    */
   public CompletableFuture<Void> deregister() {
     return registrar.deregister(this, publication);
@@ -64,9 +67,5 @@ public final class Registration implements AutoCloseable {
   @Override
   public void close() {
     Loop.awaitClosed(deregister());
-  }
-
-  private CompletableFuture<Void> change(UnaryOperator<ServiceInstance> change) {
-    return registrar.change(this, publication, change);
   }
 }

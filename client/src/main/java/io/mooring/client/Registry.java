@@ -1,8 +1,9 @@
 package io.mooring.client;
 
-import static io.mooring.client.RegistryFormat.SERVING;
-import static io.mooring.client.RegistryFormat.STANDBY;
+import static io.mooring.client.internal.RegistryKeys.SERVING;
+import static io.mooring.client.internal.RegistryKeys.STANDBY;
 
+import io.mooring.client.internal.RegistryKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,7 +37,8 @@ public final class Registry {
   /**
    * Publishes an instance until the registration or the client is closed. If the process dies, the
    * instance expires after {@link ClientBuilder#sessionTtl}; all instances of a client share one
-   * lease. An instance that another process has registered under the same id is replaced.
+   * lease. An instance that another process has registered under the same id is replaced, and
+   * returns only when this one has left.
    *
    * <p>The future completes when the instance is stored. If it fails or is cancelled, the instance
    * is withdrawn. It fails with {@code ALREADY_EXISTS} if this client has an open registration with
@@ -83,8 +85,8 @@ public final class Registry {
    * logged and left out.
    */
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
-    Get serving = Get.prefix(RegistryFormat.prefix(SERVING, checkName(name)));
-    Get standby = Get.prefix(RegistryFormat.prefix(STANDBY, name));
+    Get serving = Get.prefix(RegistryKeys.prefix(SERVING, checkName(name)));
+    Get standby = Get.prefix(RegistryKeys.prefix(STANDBY, name));
     return client
         .execute(Txn.of(serving, standby))
         .thenApply(

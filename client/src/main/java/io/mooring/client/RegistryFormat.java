@@ -1,6 +1,9 @@
 package io.mooring.client;
 
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.InstanceValue;
+import io.mooring.client.internal.RegistryKeys;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -10,41 +13,27 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The keys and values of the registry, which programs in other languages read and write, too.
- *
- * <pre>
- *   /services/NAME/ID                    an instance that takes traffic
- *   /mooring/registry/standby/NAME/ID    an instance that does not; the value has a status
- *   /mooring/registry/control/NAME/ID    an operator's drain or weight
- * </pre>
- *
- * A value has the fields of Kratos, and {@code Addr} for etcd's Go resolver.
+ * The values of the registry, which programs in other languages read and write, too. A value has
+ * the fields of Kratos, {@code Addr} for etcd's Go resolver, and {@code since} for {@link
+ * Seniority}. {@link RegistryKeys} has the keys.
  */
 final class RegistryFormat {
-  static final String SERVING = "/services/";
-  static final String STANDBY = "/mooring/registry/standby/";
-  static final String CONTROL = "/mooring/registry/control/";
 
   private RegistryFormat() {}
 
-  /** The prefix of one service's keys in one of the three directories. */
-  static String prefix(String directory, String name) {
-    return directory + name + "/";
-  }
-
   static String key(String directory, ServiceInstance instance) {
-    return prefix(directory, instance.name()) + instance.id();
+    return RegistryKeys.key(directory, instance.name(), instance.id());
   }
 
   /**
    * Throws now what would otherwise be thrown in the middle of a write, and leave it unfinished.
    */
   static ServiceInstance checkStorable(ServiceInstance instance) {
-    var unused = Bytes.utf8(encode(instance));
+    var unused = Bytes.utf8(encode(instance, 0).json());
     return instance;
   }
 
-  static String encode(ServiceInstance instance) {
+  static InstanceValue encode(ServiceInstance instance, long since) {
     JsonObject json =
         new JsonObject()
             .put("id", instance.id())
@@ -52,11 +41,21 @@ final class RegistryFormat {
             .put("version", instance.version())
             .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
             .put("endpoints", new JsonArray(instance.urls()))
-            .put("Addr", instance.address());
+            .put("Addr", instance.address())
+            .put("since", since);
     if (instance.status() != Status.UP) {
       json.put("status", instance.status().name());
     }
-    return json.encode();
+    return new InstanceValue(instance.status() == Status.UP, json.encode());
+  }
+
+  /** Returns the {@code since} of any value, or 0 if it has none. */
+  static long since(String value) {
+    try {
+      return parse(value).getValue("since") instanceof Number since ? since.longValue() : 0;
+    } catch (IllegalArgumentException e) {
+      return 0;
+    }
   }
 
   /** Returns the name of the service to which a key belongs, if it is the key of an instance. */
@@ -100,35 +99,14 @@ final class RegistryFormat {
     if (json.getValue("metadata", json.getValue("Metadata")) instanceof JsonObject metadata) {
       for (Map.Entry<String, Object> entry : metadata) {
         String text = entry.getValue() == null ? "" : entry.getValue().toString();
-        if (!entry.getKey().equals(ServiceInstance.WEIGHT)
-            || ServiceInstance.parseWeight(text) > 0) {
+        if (!entry.getKey().equals(ServiceInstance.WEIGHT) || ControlValue.parseWeight(text) > 0) {
           builder.metadata(entry.getKey(), text);
         }
       }
     }
-    return builder.status(directory.equals(SERVING) ? Status.UP : standbyStatus(json)).build();
-  }
-
-  /**
-   * Returns the instance as its control key wants it published.
-   *
-   * @throws IllegalArgumentException if the value of the control key is malformed
-   */
-  static ServiceInstance controlled(ServiceInstance instance, String control) {
-    JsonObject json = parse(control);
-    ServiceInstance.Builder builder = instance.toBuilder();
-    Object drain = json.getValue("drain");
-    if (drain != null && !(drain instanceof Boolean)) {
-      throw new IllegalArgumentException("\"drain\" must be true or false");
-    }
-    if (Boolean.TRUE.equals(drain)) {
-      builder.status(Status.DRAINED);
-    }
-    Object weight = json.getValue("weight");
-    if (weight != null) {
-      builder.metadata(ServiceInstance.WEIGHT, weight.toString());
-    }
-    return builder.build();
+    return builder
+        .status(directory.equals(RegistryKeys.SERVING) ? Status.UP : standbyStatus(json))
+        .build();
   }
 
   private static ServiceInstance.Builder withEndpoints(String name, JsonObject json) {

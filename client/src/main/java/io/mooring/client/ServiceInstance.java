@@ -1,5 +1,6 @@
 package io.mooring.client;
 
+import io.mooring.client.internal.ControlValue;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -183,15 +184,6 @@ public final class ServiceInstance {
     return !text.isEmpty() && text.chars().noneMatch(c -> c == '/' || Character.isISOControl(c));
   }
 
-  /** Returns the weight that {@code text} names, or 0 if it names none. */
-  static int parseWeight(String text) {
-    try {
-      return Math.max(0, Integer.parseInt(text));
-    } catch (NumberFormatException e) {
-      return 0;
-    }
-  }
-
   /**
    * Collects the fields of an instance. Not thread-safe. Each method throws {@link
    * IllegalArgumentException} for a malformed argument.
@@ -245,7 +237,7 @@ public final class ServiceInstance {
      */
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");
-      if (key.equals(WEIGHT) && parseWeight(value) == 0) {
+      if (key.equals(WEIGHT) && ControlValue.parseWeight(value) == 0) {
         throw new IllegalArgumentException("a weight must be an integer of at least 1: " + value);
       }
       metadata.put(key, value);

@@ -38,9 +38,12 @@ final class Steps {
         || error.reason() == Reason.LIMIT_EXCEEDED;
   }
 
-  /** Logs one line; keys in it are text of strangers. */
   static void warn(String what, Exception why) {
-    String line = what + ": " + why.getMessage();
+    warn(what + ": " + why.getMessage());
+  }
+
+  /** Logs one line, with control characters replaced, since keys are untrusted. */
+  static void warn(String line) {
     LOG.log(System.Logger.Level.WARNING, line.replaceAll("\\p{Cntrl}", "?"));
   }
 

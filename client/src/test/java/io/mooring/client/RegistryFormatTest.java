@@ -1,11 +1,12 @@
 package io.mooring.client;
 
-import static io.mooring.client.RegistryFormat.SERVING;
-import static io.mooring.client.RegistryFormat.STANDBY;
+import static io.mooring.client.internal.RegistryKeys.SERVING;
+import static io.mooring.client.internal.RegistryKeys.STANDBY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.ControlValue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,12 +23,13 @@ class RegistryFormatTest {
   @Test
   void anInstanceHasTheFieldsOfKratosAndTheAddressOfEtcd() {
     assertThat(RegistryFormat.key(SERVING, PAY)).isEqualTo("/services/pay/10.0.0.7:9000");
-    assertThat(RegistryFormat.encode(PAY))
+    assertThat(RegistryFormat.encode(PAY, 7).json())
         .isEqualTo(
             """
             {"id":"10.0.0.7:9000","name":"pay","version":"1.4",\
             "metadata":{"weight":"100","zone":"eu-1"},\
-            "endpoints":["grpc://10.0.0.7:9000","http://10.0.0.7:8080"],"Addr":"10.0.0.7:9000"}\
+            "endpoints":["grpc://10.0.0.7:9000","http://10.0.0.7:8080"],"Addr":"10.0.0.7:9000",\
+            "since":7}\
             """);
   }
 
@@ -38,7 +40,8 @@ class RegistryFormatTest {
           PAY.toBuilder().id("ä \"x\"").metadata("a\"\\", "\n\0€😀").status(status).build();
       String directory = status == Status.UP ? SERVING : STANDBY;
       String key = RegistryFormat.key(directory, odd);
-      assertThat(RegistryFormat.decode(directory, key, RegistryFormat.encode(odd))).isEqualTo(odd);
+      assertThat(RegistryFormat.decode(directory, key, RegistryFormat.encode(odd, 7).json()))
+          .isEqualTo(odd);
     }
   }
 
@@ -46,7 +49,7 @@ class RegistryFormatTest {
   void anIpv6AddressHasBracketsOnlyBesideItsPort() {
     ServiceInstance instance = ServiceInstance.builder("pay", "http://[fd00::7]:80").build();
     assertThat(instance.host()).isEqualTo("fd00::7");
-    assertThat(RegistryFormat.encode(instance)).contains("\"Addr\":\"[fd00::7]:80\"");
+    assertThat(RegistryFormat.encode(instance, 7).json()).contains("\"Addr\":\"[fd00::7]:80\"");
   }
 
   @Test
@@ -71,7 +74,8 @@ class RegistryFormatTest {
   void aKeyOfAnotherShapeIsNoInstance(String key) {
     assertThat(RegistryFormat.serviceOf(SERVING, Bytes.of(key))).isEmpty();
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> RegistryFormat.decode(SERVING, key, RegistryFormat.encode(PAY)));
+        .isThrownBy(
+            () -> RegistryFormat.decode(SERVING, key, RegistryFormat.encode(PAY, 7).json()));
   }
 
   @ParameterizedTest
@@ -85,6 +89,6 @@ class RegistryFormatTest {
   @ParameterizedTest
   @ValueSource(strings = {"drain", "{\"drain\":1}", "{\"weight\":0}", "{\"weight\":1.5}"})
   void aMalformedControlKeyIsRefused(String control) {
-    assertThatIllegalArgumentException().isThrownBy(() -> RegistryFormat.controlled(PAY, control));
+    assertThatIllegalArgumentException().isThrownBy(() -> ControlValue.parse(control));
   }
 }

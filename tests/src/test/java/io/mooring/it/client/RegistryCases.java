@@ -16,6 +16,7 @@ import io.mooring.client.Registration;
 import io.mooring.client.Registry;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.Session;
 import io.mooring.it.cluster.ClientProxies;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Registration and discovery on one member. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -166,6 +169,78 @@ abstract class RegistryCases {
   }
 
   @Test
+  void anOlderProcessKeepsItsChangesToItselfUntilTheNewerOneHasLeft() {
+    try (Registration older = get(registry.register(instance("a")))) {
+      try (MooringClient other = target.client().build()) {
+        Registration newer = get(other.registry().register(elsewhere("a")));
+        get(older.setStatus(Status.DOWN));
+        assertThat(get(registry.instances(name))).containsExactly(elsewhere("a"));
+
+        get(client.put("/mooring/registry/control/" + name + "/a", "{\"weight\":5}"));
+        get(newer.setStatus(Status.STARTING));
+        get(older.update(instance("a").toBuilder().zone("z").build()));
+        assertThat(get(registry.instances(name)))
+            .containsExactly(elsewhere("a").toBuilder().weight(5).status(Status.STARTING).build());
+      }
+      awaitInstances(instance("a").toBuilder().zone("z").weight(5).build());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theNewerProcessHasTheIdAfterOneOfThemWasCutOff(boolean olderIsCutOff) {
+    try (ClientProxies proxies = new ClientProxies(target.clientPorts());
+        MooringClient cutOff =
+            MooringClient.builder().endpoints(proxies.urls()).discoverMembers(false).build();
+        MooringClient other = target.client().build()) {
+      Registration older = get((olderIsCutOff ? cutOff : other).registry().register(instance("a")));
+      if (!olderIsCutOff) {
+        get(cutOff.registry().register(elsewhere("a")));
+      }
+      proxies.holdResponses();
+      get(client.leases().revoke(serving("a").orElseThrow().lease()));
+      if (olderIsCutOff) {
+        get(other.registry().register(elsewhere("a")));
+      } else {
+        awaitInstances(instance("a"));
+      }
+      proxies.dropConnections();
+
+      awaitInstances(elsewhere("a"));
+      get(older.setStatus(Status.UP));
+      assertThat(get(registry.instances(name))).containsExactly(elsewhere("a"));
+    }
+  }
+
+  @Test
+  void aPredecessorThatDoesNotYieldIsDisplacedAgainWhateverItsClockSays() {
+    for (String since : List.of("", ",\"since\":9000000000000")) {
+      try (Session predecessor = get(client.openSession(Waits.LIMIT))) {
+        Put its =
+            Put.of("/services/" + name + "/a", "{\"Addr\":\"h:1\"" + since + "}")
+                .withLease(predecessor.leaseId());
+        get(client.execute(its));
+        try (Registration newer = get(registry.register(instance("a")))) {
+          get(client.execute(its));
+          awaitInstances(newer.instance());
+        }
+      }
+    }
+  }
+
+  @Test
+  void anUpdateThatIsTooLargeTakesNoOtherChangeWithIt() {
+    try (Registration registration = get(registry.register(instance("a")))) {
+      ServiceInstance huge = instance("a").toBuilder().metadata("x", "x".repeat(1_700_000)).build();
+      CompletableFuture<Void> refused = registration.update(huge);
+      get(registration.setStatus(Status.DOWN));
+      assertFails(refused, Reason.INVALID_REQUEST);
+      assertThat(get(registry.instances(name)))
+          .containsExactly(instance("a").toBuilder().status(Status.DOWN).build());
+    }
+  }
+
+  @Test
   void aWriteWhoseResponseIsLostIsNotRepeatedAndALateCopyOfItIsUndone() {
     try (ClientProxies proxies = new ClientProxies(target.clientPorts());
         MooringClient unlucky =
@@ -238,6 +313,11 @@ abstract class RegistryCases {
 
   ServiceInstance instance(String id) {
     return ServiceInstance.builder(name, "http://10.0.0.7:8080").id(id).build();
+  }
+
+  /** Another process with the same id. */
+  private ServiceInstance elsewhere(String id) {
+    return ServiceInstance.builder(name, "http://10.0.0.8:8080").id(id).build();
   }
 
   Optional<KeyValue> serving(String id) {

@@ -7,11 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.client.Discovery;
+import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException.Reason;
+import io.mooring.client.Permission;
+import io.mooring.client.Permission.Access;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
+import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.Session;
 import io.mooring.testkit.MooringCluster;
 import java.nio.file.Path;
@@ -63,6 +67,50 @@ class RegistryOnKitIT extends RegistryCases {
         assertThat(serving("a").orElseThrow().createRevision()).isEqualTo(before.createRevision());
         assertThat(lists).containsExactly(List.of(instance("a")));
       }
+    }
+  }
+
+  @Test
+  void changesThatMeetAFullDiskAreStoredAfterwards() {
+    try (Registration registration = get(registry.register(instance("a")))) {
+      ServiceInstance moved = instance("a").toBuilder().zone("z").build();
+      cluster.member(0).fillDisk();
+      try {
+        assertFails(registration.update(moved), Reason.OUTCOME_UNKNOWN);
+        assertThatThrownBy(() -> get(registration.setStatus(Status.DOWN)))
+            .hasMessageContainingAll("will be repeated", "space exceeded");
+        assertFails(registry.register(instance("b")), Reason.NO_SPACE);
+      } finally {
+        cluster.member(0).restoreDisk();
+      }
+      awaitInstances(moved.toBuilder().status(Status.DOWN).build());
+    }
+  }
+
+  @Test
+  void aChangeAndALeavingThatAreNotPermittedAreStoredOnceTheyAre() {
+    try (MooringCluster secured =
+            MooringCluster.builder()
+                .user("root", "secret")
+                .user("provider", "secret", "/services/", "/mooring/registry/")
+                .start();
+        MooringClient root = new Target.Kit(secured).client().user("root", "secret").build();
+        MooringClient provider =
+            new Target.Kit(secured).client().user("provider", "secret").build()) {
+      Registration staying = get(provider.registry().register(instance("a")));
+      Registration leaving = get(provider.registry().register(instance("b")));
+      KeyRange serving = KeyRange.prefix("/services/");
+      get(root.auth().grantPermission("provider", Permission.of(Access.READ, serving)));
+      get(staying.setStatus(Status.DOWN).exceptionally(refused -> null));
+      get(leaving.deregister());
+      assertThat(get(root.registry().instances(name)))
+          .containsExactly(instance("a"), instance("b"));
+
+      get(root.auth().grantPermission("provider", Permission.of(Access.READ_WRITE, serving)));
+      ServiceInstance down = instance("a").toBuilder().status(Status.DOWN).build();
+      eventually("both changes")
+          .untilAsserted(
+              () -> assertThat(get(root.registry().instances(name))).containsExactly(down));
     }
   }
 
