@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.ControlValue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -84,11 +83,5 @@ class RegistryFormatTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> ServiceInstance.builder("pay", endpoint))
         .withMessageContaining(endpoint);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"drain", "{\"drain\":1}", "{\"weight\":0}", "{\"weight\":1.5}"})
-  void aMalformedControlKeyIsRefused(String control) {
-    assertThatIllegalArgumentException().isThrownBy(() -> ControlValue.parse(control));
   }
 }

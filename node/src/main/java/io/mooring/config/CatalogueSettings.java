@@ -2,6 +2,7 @@ package io.mooring.config;
 
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
+import io.mooring.client.internal.RegistryKeys;
 import io.mooring.registry.Layout;
 import io.mooring.registry.Source;
 import java.util.ArrayList;
@@ -64,8 +65,8 @@ public record CatalogueSettings(boolean enabled, List<Source> sources, long maxB
     if (prefix.equals("/") || prefix.endsWith("//")) {
       throw setting.refuse("a prefix must end with a name, such as /rpc or user.rpc");
     }
-    if (prefix.startsWith("/mooring/registry/")) {
-      throw setting.refuse("/mooring/registry/ is reserved for the Java client's registry");
+    if (prefix.startsWith(RegistryKeys.RESERVED)) {
+      throw setting.refuse(RegistryKeys.RESERVED + " is reserved for the Java client's registry");
     }
     return new Source(layout, prefix);
   }

@@ -158,7 +158,8 @@ final class ClientApi {
 
   /** Builds the services of a client loop. Called on that loop, before it listens. */
   ClientHandlers handlersOf(VertxLoop loop) {
-    delays.add(LoopDelay.of("client-" + nextLoop.getAndIncrement(), loop));
+    int number = nextLoop.getAndIncrement();
+    delays.add(LoopDelay.of("client-" + number, loop));
     WatchHub hub = services.startHub(loop);
     hubs.add(hub);
     GrpcRoutes routes =
@@ -166,6 +167,9 @@ final class ClientApi {
             new LearnerGuard(() -> consensus.view().members().isLearner(member.memberId())));
     ServiceFactory.Services own = services.services(hub, administration);
     EtcdRoutes.addAll(routes, own);
+    if (number == 0) {
+      services.startControlApplier(hub, own, catalogue.controlQueue());
+    }
     GrpcHandler grpc =
         new GrpcHandler(
             loop,

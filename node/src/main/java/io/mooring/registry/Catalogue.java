@@ -160,6 +160,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     listeners.add(listener);
   }
 
+  /** Returns the instances to which a control key may have to be applied. Any thread. */
+  public ControlQueue controlQueue() {
+    return index.controlQueue();
+  }
+
   /** Returns the limit of its heap in bytes. */
   public long maxBytes() {
     return maxBytes;

@@ -6,6 +6,7 @@ import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.base.Limits;
+import io.mooring.client.internal.ControlValue;
 import io.mooring.registry.Instance.Registration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +35,7 @@ public final class CatalogueIndex {
   private final KeyTable<Skipped> skipped;
   private final History.Writer history;
   private final Map<String, ServiceEditor> edited = new HashMap<>();
+  private final ControlQueue controlQueue = new ControlQueue();
 
   private CatalogueView published = CatalogueView.NOT_LOADED;
   private long instanceCount;
@@ -85,6 +87,10 @@ public final class CatalogueIndex {
             found == null ? null : new Instance(key, source, leaseId, modRevision, found);
         checkSize(instance == null ? 0 : instance.sizeBytes());
         setInstance(service, key, instance, revision);
+        Instance kept = instance(service, key);
+        if (kept != null && (kept.control() != null || ControlValue.mayBeOverridden(text))) {
+          enqueue(service, kept);
+        }
       }
       skipped.remove(key);
     } catch (MalformedException e) {
@@ -192,8 +198,19 @@ public final class CatalogueIndex {
     if (instances != null) {
       for (Instance instance : Service.withId(instances, KeyNames.lastSegment(key))) {
         replace(service, instance, instance.with(controls.get(key)), revision);
+        enqueue(service, instance);
       }
     }
+  }
+
+  private void enqueue(String service, Instance instance) {
+    if (instance.ownerObeys()) {
+      controlQueue.add(new ControlTarget(service, instance.id()));
+    }
+  }
+
+  ControlQueue controlQueue() {
+    return controlQueue;
   }
 
   private void replace(

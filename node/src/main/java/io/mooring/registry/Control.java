@@ -1,5 +1,7 @@
 package io.mooring.registry;
 
+import io.mooring.client.internal.RegistryKeys;
+
 /**
  * What an operator wants of an instance: the content of its control key.
  *
@@ -19,11 +21,11 @@ public record Control(
     long modRevision) {
 
   /** The directory of the control keys, which are {@code NAME/ID} below it. */
-  public static final String PREFIX = "/mooring/registry/control/";
+  public static final String PREFIX = RegistryKeys.CONTROL;
 
   /** Returns the control key of an instance. */
   public static String keyOf(String service, String id) {
-    return PREFIX + service + "/" + id;
+    return RegistryKeys.key(PREFIX, service, id);
   }
 
   /** Estimates the heap of its texts. */

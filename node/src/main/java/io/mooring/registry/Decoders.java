@@ -2,6 +2,7 @@ package io.mooring.registry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.client.internal.ControlValue;
 import io.mooring.registry.Instance.Registration;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
@@ -177,30 +178,16 @@ final class Decoders {
         Status.UP);
   }
 
-  /** The Java client ignores the whole of a control key that has a bad field. */
-  static void checkControl(JsonObject json) throws MalformedException {
-    Object drain = json.getValue("drain");
-    if (drain != null && !(drain instanceof Boolean)) {
-      throw new MalformedException("\"drain\" must be true or false");
-    }
-    if (json.getValue("weight") != null && atLeast(1, json.getValue("weight"), 0) == 0) {
-      throw new MalformedException("\"weight\" must be an integer of at least 1");
-    }
-  }
-
   static Control control(String service, byte[] key, String value, long modRevision)
       throws MalformedException {
-    JsonObject json = object(value);
-    checkControl(json);
-    return new Control(
-        service,
-        KeyNames.lastSegment(key),
-        Boolean.TRUE.equals(json.getValue("drain")),
-        atLeast(1, json.getValue("weight"), 0),
-        text(json, "by"),
-        text(json, "reason"),
-        text(json, "time"),
-        modRevision);
+    try {
+      ControlValue it = ControlValue.parse(value);
+      String id = KeyNames.lastSegment(key);
+      return new Control(
+          service, id, it.drain(), it.weight(), it.by(), it.reason(), it.time(), modRevision);
+    } catch (IllegalArgumentException e) {
+      throw new MalformedException(String.valueOf(e.getMessage()));
+    }
   }
 
   private static Registration weighted(

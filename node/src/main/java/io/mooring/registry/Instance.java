@@ -103,7 +103,7 @@ public final class Instance {
     return source.idIsAddress() ? endpoint().address() : KeyNames.lastSegment(key);
   }
 
-  /** Returns whether its own program obeys its control key, as the Java client does. */
+  /** Returns whether its key follows its control key, as those in the Java client's layout do. */
   public boolean ownerObeys() {
     return layout == Layout.MOORING;
   }

@@ -1,15 +1,16 @@
 package io.mooring.registry;
 
+import io.mooring.client.internal.RegistryKeys;
 import java.util.List;
 
 /** A prefix that the catalogue follows, and the layout of the keys under it. */
 public record Source(Layout layout, String prefix) {
 
   /** The instances of the Java client that are up. Dubbo's applications register here too. */
-  public static final Source SERVING = new Source(Layout.MOORING, "/services/");
+  public static final Source SERVING = new Source(Layout.MOORING, RegistryKeys.SERVING);
 
   /** The instances of the Java client that are not up. */
-  public static final Source STANDBY = new Source(Layout.MOORING, "/mooring/registry/standby/");
+  public static final Source STANDBY = new Source(Layout.MOORING, RegistryKeys.STANDBY);
 
   /** The operators' control keys, which are no instances. */
   public static final Source CONTROL = new Source(Layout.MOORING, Control.PREFIX);

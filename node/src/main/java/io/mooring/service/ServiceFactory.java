@@ -19,6 +19,7 @@ import io.mooring.read.ReplyBudget;
 import io.mooring.read.RevisionLimit;
 import io.mooring.read.SpaceQuota;
 import io.mooring.read.StoreCapacity;
+import io.mooring.registry.ControlQueue;
 import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
@@ -208,8 +209,17 @@ public final class ServiceFactory {
         member.memberId(),
         consensus,
         services.access(),
-        new LocalClient(consensus, services.access(), services.kv(), services.lease(), hub),
+        localClient(hub, services),
         new LeaseClient(hub.loop(), leaderRouter, cluster.leases()));
+  }
+
+  /** Starts the member's {@link ControlApplier} on the loop of a hub. */
+  public void startControlApplier(WatchHub hub, Services services, ControlQueue queue) {
+    new ControlApplier(hub.loop(), consensus, localClient(hub, services), queue).start();
+  }
+
+  private LocalClient localClient(WatchHub hub, Services services) {
+    return new LocalClient(consensus, services.access(), services.kv(), services.lease(), hub);
   }
 
   /** Creates the service Cluster alone. */

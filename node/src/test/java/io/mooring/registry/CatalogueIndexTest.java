@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mooring.base.Limits;
+import io.mooring.client.internal.ControlValue;
 import io.mooring.machine.mvcc.KeyRange;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
@@ -136,10 +137,10 @@ class CatalogueIndexTest {
 
   @Test
   void editingAControlKeyKeepsItsWeight() {
-    String drained = ControlValues.drained("{\"weight\":10}", "ana", "disk", "now");
-    assertThat(ControlValues.undrained(drained)).isEqualTo("{\"weight\":10}");
-    assertThat(ControlValues.undrained(ControlValues.drained("junk", "", "", ""))).isEmpty();
-    assertThat(ControlValues.undrained("junk")).isEqualTo("junk");
+    String drained = ControlValue.drained("{\"weight\":10}", "ana", "disk", "now");
+    assertThat(ControlValue.undrained(drained)).isEqualTo("{\"weight\":10}");
+    assertThat(ControlValue.undrained(ControlValue.drained("junk", "", "", ""))).isEmpty();
+    assertThat(ControlValue.undrained("junk")).isEqualTo("junk");
   }
 
   @Test

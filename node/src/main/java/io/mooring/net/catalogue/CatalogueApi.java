@@ -6,13 +6,13 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.base.Limits;
+import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.Catalogue;
 import io.mooring.registry.CatalogueView;
 import io.mooring.registry.Control;
-import io.mooring.registry.ControlValues;
 import io.mooring.registry.Instance;
 import io.mooring.registry.Selection;
 import io.mooring.registry.Service;
@@ -221,7 +221,7 @@ public final class CatalogueApi {
                       instances ->
                           service
                               .edit(
-                                  context, key, old -> ControlValues.drained(old, by, reason, time))
+                                  context, key, old -> ControlValue.drained(old, by, reason, time))
                               .compose(written -> control(caller, key))
                               .map(answer -> withEffect(answer, instances).toBuffer()));
             });
@@ -268,7 +268,7 @@ public final class CatalogueApi {
         .compose(
             caller ->
                 service
-                    .edit(context, key, ControlValues::undrained)
+                    .edit(context, key, ControlValue::undrained)
                     .compose(written -> control(caller, key)))
         .map(JsonObject::toBuffer);
   }

@@ -1,0 +1,190 @@
+package io.mooring.it.client;
+
+import static io.mooring.it.client.Waits.eventually;
+import static io.mooring.it.client.Waits.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.client.Discovery;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringClient;
+import io.mooring.client.Put;
+import io.mooring.client.Registration;
+import io.mooring.client.ServiceInstance;
+import io.mooring.client.ServiceInstance.Status;
+import io.mooring.it.cluster.ClientProxies;
+import io.mooring.testkit.MooringCluster;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+
+/** The members apply control keys to instances whose own process does not. */
+class DrainIT {
+
+  private static final String DRAIN = "{\"drain\":true}";
+
+  /** As a client without the field {@code since} writes it. */
+  private static final String PLAIN =
+      """
+      {"id":"a","metadata":{"weight":"100"},"endpoints":["http://10.0.0.7:8080"],\
+      "Addr":"10.0.0.7:8080"}\
+      """;
+
+  private static MooringCluster cluster;
+  private static MooringClient client;
+
+  private String name;
+
+  @BeforeAll
+  static void start() {
+    cluster = MooringCluster.start();
+    client = connect(cluster);
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @BeforeEach
+  void chooseName(TestInfo test) {
+    name = test.getTestMethod().orElseThrow().getName();
+  }
+
+  @Test
+  void anInstanceThatHangsIsDrainedWeightedAndRestored() {
+    try (ClientProxies proxies = new ClientProxies(new Target.Kit(cluster).clientPorts());
+        MooringClient owner =
+            MooringClient.builder()
+                .endpoints(proxies.urls())
+                .discoverMembers(false)
+                .failoverTimeout(Waits.LIMIT)
+                .timeout(Waits.LIMIT.multipliedBy(2))
+                .sessionTtl(Duration.ofMinutes(10))
+                .build();
+        Discovery callers = client.registry().discover(name)) {
+      Registration registration = get(owner.registry().register(instance().build()));
+      KeyValue own = serving().orElseThrow();
+      awaitDiscovered(callers, instance().build());
+      proxies.holdResponses();
+
+      get(client.put(controlKey("a"), DRAIN));
+      awaitDiscovered(callers);
+      assertThat(get(client.registry().instances(name)))
+          .containsExactly(instance().status(Status.DRAINED).build());
+      get(client.put(controlKey("a"), "{\"weight\":5}"));
+      awaitDiscovered(callers, instance().weight(5).build());
+      get(client.delete(controlKey("a")));
+      awaitDiscovered(callers, instance().build());
+      assertThat(serving().orElseThrow().value()).isEqualTo(own.value());
+      assertThat(serving().orElseThrow().lease()).isEqualTo(own.lease());
+
+      get(client.put(controlKey("a"), DRAIN));
+      awaitDiscovered(callers);
+      proxies.dropConnections();
+      get(registration.setStatus(Status.UP));
+      assertThat(registration.instance().status()).isEqualTo(Status.DRAINED);
+      assertThat(serving()).isEmpty();
+      registration.close();
+      assertThat(get(client.registry().instances(name))).isEmpty();
+    }
+  }
+
+  @Test
+  void anInstanceThatIgnoresItsDrainIsMovedAgainAndLeavesWithItsLease() {
+    long lease = get(client.leases().grant(Duration.ofMinutes(10))).id();
+    get(client.put(controlKey("a"), DRAIN));
+    for (int i = 0; i < 2; i++) {
+      get(client.execute(Put.of(servingKey("a"), PLAIN).withLease(lease)));
+      awaitStored(client, instance().status(Status.DRAINED).build());
+    }
+    get(client.leases().revoke(lease));
+    assertThat(get(client.registry().instances(name))).isEmpty();
+  }
+
+  @Test
+  void theKeysOfOtherFrameworksStay() {
+    get(client.put(servingKey("kratos"), "{\"endpoints\":[\"grpc://10.0.0.3:90\"]}"));
+    get(client.put(controlKey("kratos"), DRAIN));
+    get(client.put(servingKey("a"), PLAIN));
+    get(client.put(controlKey("a"), DRAIN));
+    eventually("the later drain").until(() -> serving().isEmpty());
+    assertThat(get(client.get(servingKey("kratos"))).orElseThrow().version()).isOne();
+  }
+
+  @Test
+  void anUndrainThatMeetsAFullDiskIsAppliedAfterARestart() {
+    get(client.put(servingKey("a"), PLAIN));
+    get(client.put(controlKey("a"), DRAIN));
+    eventually("the drain").until(() -> serving().isEmpty());
+    cluster.member(0).fillDisk();
+    try {
+      get(client.delete(controlKey("a")));
+      eventually("the warning").until(() -> cluster.logs().contains("cannot apply a drain"));
+      cluster.member(0).stop();
+      cluster.member(0).restart();
+    } finally {
+      cluster.member(0).restoreDisk();
+    }
+    awaitStored(client, instance().build());
+  }
+
+  @Test
+  @Tag("long")
+  void oneFollowerWithACatalogueAndTheRightToWriteTheControlKeyAreEnough() {
+    try (MooringCluster three =
+            MooringCluster.builder()
+                .members(3)
+                .flag(0, "catalogue", "false")
+                .flag(1, "catalogue", "false")
+                .user("root", "secret")
+                .user("operator", "secret", "/mooring/registry/control/")
+                .start();
+        MooringClient root = new Target.Kit(three).client().user("root", "secret").build();
+        MooringClient operator =
+            new Target.Kit(three).client().user("operator", "secret").build()) {
+      get(root.cluster().moveLeader(three.leader().clientUrl().toString(), three.member(0).id()));
+      get(root.executeOnce(Put.of(servingKey("a"), PLAIN)));
+      get(operator.put(controlKey("a"), DRAIN));
+      awaitStored(root, instance().status(Status.DRAINED).build());
+      get(operator.delete(controlKey("a")));
+      awaitStored(root, instance().build());
+    }
+  }
+
+  private static MooringClient connect(MooringCluster to) {
+    return new Target.Kit(to).client().timeout(Waits.LIMIT).build();
+  }
+
+  private ServiceInstance.Builder instance() {
+    return ServiceInstance.builder(name, "http://10.0.0.7:8080").id("a");
+  }
+
+  private String servingKey(String id) {
+    return "/services/" + name + "/" + id;
+  }
+
+  private String controlKey(String id) {
+    return "/mooring/registry/control/" + name + "/" + id;
+  }
+
+  private Optional<KeyValue> serving() {
+    return get(client.get(servingKey("a")));
+  }
+
+  private static void awaitDiscovered(Discovery callers, ServiceInstance... expected) {
+    eventually("the list")
+        .untilAsserted(() -> assertThat(callers.instances()).containsExactly(expected));
+  }
+
+  private void awaitStored(MooringClient reader, ServiceInstance expected) {
+    eventually("the instance")
+        .untilAsserted(
+            () -> assertThat(get(reader.registry().instances(name))).containsExactly(expected));
+  }
+}
