@@ -17,8 +17,9 @@ import java.util.function.Consumer;
  * Registers the instances of services, and finds them. Each client has one, which ends with it.
  *
  * <p>An instance that takes traffic is the key {@code /services/NAME/ID}, in a format that Kratos
- * and etcd's Go resolver read and write. To register, a user must be allowed to read and write
- * {@code /services/NAME/} and {@code /mooring/registry/standby/NAME/}, and to read {@code
+ * and etcd's Go resolver read and write. That resolver must be of etcd 3.5.27, 3.6.8 or later:
+ * earlier ones panic on the metadata. To register, a user must be allowed to read and write {@code
+ * /services/NAME/} and {@code /mooring/registry/standby/NAME/}, and to read {@code
  * /mooring/registry/control/NAME/}. To discover, reading the first is enough.
  *
  * <p>A method that takes the name of a service throws {@link IllegalArgumentException} if it is
