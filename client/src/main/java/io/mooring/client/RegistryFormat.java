@@ -1,5 +1,7 @@
 package io.mooring.client;
 
+import static io.mooring.client.internal.JsonFields.field;
+
 import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
@@ -92,11 +94,11 @@ final class RegistryFormat {
     String name = key.substring(directory.length(), slash);
     JsonObject json = parse(value);
     ServiceInstance.Builder builder = withEndpoints(name, json).id(key.substring(slash + 1));
-    if (json.getValue("version") instanceof String version) {
+    if (field(json, "version") instanceof String version) {
       builder.version(version);
     }
-    // etcd's manager capitalizes the field, and allows any JSON in it.
-    if (json.getValue("metadata", json.getValue("Metadata")) instanceof JsonObject metadata) {
+    // etcd's manager allows any JSON in this field.
+    if (field(json, "metadata") instanceof JsonObject metadata) {
       for (Map.Entry<String, Object> entry : metadata) {
         String text = entry.getValue() == null ? "" : entry.getValue().toString();
         if (!entry.getKey().equals(ServiceInstance.WEIGHT) || ControlValue.parseWeight(text) > 0) {
@@ -109,22 +111,32 @@ final class RegistryFormat {
         .build();
   }
 
+  /** An endpoint that cannot be called, such as a Unix socket, does not hide the others. */
   private static ServiceInstance.Builder withEndpoints(String name, JsonObject json) {
     ServiceInstance.Builder builder = null;
-    if (json.getValue("endpoints") instanceof JsonArray endpoints) {
-      for (Object endpoint : endpoints) {
-        String url = String.valueOf(endpoint);
+    String refusal = "the value has neither \"endpoints\" nor \"Addr\"";
+    for (Object endpoint : urls(json)) {
+      String url = Authority.withDefaultPort(String.valueOf(endpoint));
+      try {
         builder = builder == null ? ServiceInstance.builder(name, url) : builder.endpoint(url);
+      } catch (IllegalArgumentException e) {
+        refusal = String.valueOf(e.getMessage());
       }
     }
-    if (builder != null) {
-      return builder;
+    if (builder == null) {
+      throw new IllegalArgumentException(refusal);
     }
-    if (json.getValue("Addr") instanceof String address) {
-      // An address alone comes from etcd's endpoint manager, which serves gRPC.
-      return ServiceInstance.builder(name, "grpc://" + address);
+    return builder;
+  }
+
+  private static JsonArray urls(JsonObject json) {
+    if (field(json, "endpoints") instanceof JsonArray endpoints && !endpoints.isEmpty()) {
+      return endpoints;
     }
-    throw new IllegalArgumentException("the value has neither \"endpoints\" nor \"Addr\"");
+    // An address alone comes from etcd's endpoint manager, which serves gRPC.
+    return field(json, "Addr") instanceof String address
+        ? JsonArray.of(address.contains("://") ? address : "grpc://" + address)
+        : JsonArray.of();
   }
 
   private static Status standbyStatus(JsonObject json) {

@@ -94,7 +94,7 @@ public final class ServiceInstance {
     return version;
   }
 
-  /** One URL for each port, the main one first. Never empty. */
+  /** One URL for each port, the main one first. Never empty. See {@link #hostOf}. */
   public List<URI> endpoints() {
     List<URI> parsed = endpoints;
     if (parsed == null) {
@@ -115,13 +115,26 @@ public final class ServiceInstance {
 
   /** The host of the main endpoint; an IPv6 address comes without brackets. */
   public String host() {
-    String host = endpoints().get(0).getHost();
-    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+    return hostOf(endpoints().get(0));
   }
 
   /** The port of the main endpoint. */
   public int port() {
-    return endpoints().get(0).getPort();
+    return portOf(endpoints().get(0));
+  }
+
+  /**
+   * The host of one of the {@link #endpoints}; an IPv6 address comes without brackets. Unlike
+   * {@link URI#getHost}, this also finds a name with an underscore, such as {@code shop_app_1}.
+   */
+  public static String hostOf(URI endpoint) {
+    String host = Authority.of(endpoint).host();
+    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+  }
+
+  /** The port of one of the {@link #endpoints}, also if its host has an underscore. */
+  public static int portOf(URI endpoint) {
+    return Authority.of(endpoint).port();
   }
 
   /** All metadata, sorted by key. It includes {@code weight}, and {@code zone} if there is one. */
@@ -146,8 +159,8 @@ public final class ServiceInstance {
 
   /** The main endpoint as {@code host:port}. */
   String address() {
-    URI main = URI.create(urls.get(0));
-    return main.getHost() + ":" + main.getPort();
+    Authority main = Authority.of(URI.create(urls.get(0)));
+    return main.host() + ":" + main.port();
   }
 
   @Override
@@ -217,10 +230,7 @@ public final class ServiceInstance {
     /** Adds a further endpoint: a URL with scheme, host and port. */
     public Builder endpoint(String url) {
       URI parsed = URI.create(url);
-      if (parsed.getScheme() == null
-          || parsed.getHost() == null
-          || parsed.getPort() < 1
-          || parsed.getPort() > 65_535) {
+      if (parsed.getScheme() == null || !Authority.of(parsed).isComplete()) {
         throw new IllegalArgumentException(
             "an endpoint needs a scheme, a host name or address, and a port from 1 to 65535,"
                 + " as in http://10.0.0.7:8080: \""

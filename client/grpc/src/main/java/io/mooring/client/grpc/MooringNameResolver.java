@@ -164,8 +164,8 @@ final class MooringNameResolver extends NameResolver {
             .or(() -> instance.endpoint("grpcs"))
             .orElse(instance.endpoints().get(0));
     List<SocketAddress> addresses = new ArrayList<>();
-    for (InetAddress address : InetAddress.getAllByName(url.getHost())) {
-      addresses.add(new InetSocketAddress(address, url.getPort()));
+    for (InetAddress address : InetAddress.getAllByName(ServiceInstance.hostOf(url))) {
+      addresses.add(new InetSocketAddress(address, ServiceInstance.portOf(url)));
     }
     return new EquivalentAddressGroup(
         addresses,

@@ -187,9 +187,8 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
     }
 
     private static SocketAddress socket(URI url) {
-      String host = url.getHost();
       return SocketAddress.inetSocketAddress(
-          url.getPort(), host.startsWith("[") ? host.substring(1, host.length() - 1) : host);
+          ServiceInstance.portOf(url), ServiceInstance.hostOf(url));
     }
   }
 }

@@ -37,12 +37,12 @@ public final class SpringInstance implements Registration {
   /** An IPv6 address keeps its brackets, since Spring puts the host into URLs as it is. */
   @Override
   public String getHost() {
-    return url.getHost();
+    return url.getHost() != null ? url.getHost() : io.mooring.client.ServiceInstance.hostOf(url);
   }
 
   @Override
   public int getPort() {
-    return url.getPort();
+    return io.mooring.client.ServiceInstance.portOf(url);
   }
 
   @Override
