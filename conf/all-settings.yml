@@ -302,6 +302,12 @@
 # largest UDP answer with EDNS: 512 to 16384
 #dns-max-udp-bytes: 1232
 
+# records in an answer (BIND takes 100); 0: all that fit
+#dns-max-records: 0
+
+# services that get their DNS label, whichever others map to it
+#dns-label-owners:
+
 # Other
 
 # Name=true,...; known names only, all noted

@@ -314,5 +314,8 @@ public final class Limits {
   /** Instances of a service from which one response is made. Of more, a sample is taken. */
   public static final int DNS_INSTANCES = 10_000;
 
+  /** Services without an instance that keep their labels. */
+  public static final int DNS_ABSENT_SERVICES = 10_000;
+
   private Limits() {}
 }

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  *     are without users and none are with users
  * @param rateLimit datagrams a second to one address; 0 for no limit
  * @param maxUdpBytes size of a datagram, if the client accepts as much
+ * @param maxRecords records in the answer for a name, at least 1
+ * @param labelOwners services that get their usual label, whichever others map to it
  */
 public record DnsSettings(
     @Nullable InetSocketAddress listen,
@@ -27,7 +29,9 @@ public record DnsSettings(
     int ttlSeconds,
     List<String> prefixes,
     int rateLimit,
-    int maxUdpBytes) {
+    int maxUdpBytes,
+    int maxRecords,
+    List<String> labelOwners) {
 
   /** Leaves room for the longest name below it. */
   private static final int MAX_DOMAIN_LENGTH = 100;
@@ -39,13 +43,16 @@ public record DnsSettings(
     if (listen != null && !settings.get("catalogue").isTrue()) {
       throw settings.get("listen-dns").refuse("needs the catalogue, which is turned off");
     }
+    int maxRecords = (int) settings.get("dns-max-records").number(0, 65_535);
     return new DnsSettings(
         listen,
         domain(settings.get("dns-domain")),
         ttlSeconds(settings.get("dns-ttl")),
         settings.get("dns-prefixes").list(),
         (int) settings.get("dns-rate-limit").number(0, 10_000_000),
-        (int) settings.get("dns-max-udp-bytes").number(512, 16 << 10));
+        (int) settings.get("dns-max-udp-bytes").number(512, 16 << 10),
+        maxRecords == 0 ? Integer.MAX_VALUE : maxRecords,
+        settings.get("dns-label-owners").list());
   }
 
   private static @Nullable InetSocketAddress listen(Setting setting) {

@@ -363,6 +363,16 @@ public final class FlagCatalogue {
     honoured(
         "dns-rate-limit", Kind.NUMBER, "1000", "UDP answers a second to one address; 0: no limit");
     honoured("dns-max-udp-bytes", Kind.BYTES, "1232", "largest UDP answer with EDNS: 512 to 16384");
+    honoured(
+        "dns-max-records",
+        Kind.NUMBER,
+        "0",
+        "records in an answer (BIND takes 100); 0: all that fit");
+    honoured(
+        "dns-label-owners",
+        Kind.LIST,
+        "",
+        "services that get their DNS label, whichever others map to it");
   }
 
   private void other() {

@@ -14,10 +14,12 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.machine.Outcome;
+import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.metrics.DnsMetrics;
 import io.mooring.net.dns.DnsServer;
+import io.mooring.net.dns.LabelFile;
 import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ClientListener;
@@ -162,11 +164,17 @@ final class Assembly {
   }
 
   private DnsServer startDns(Catalogue catalogue) {
+    DataDirectory directory = core.storage().directory();
+    LabelFile labels =
+        new LabelFile(
+            directory.dnsLabels(), directory::replace, core.threadPrefix() + "dns-labels");
+    undo.push(labels::close);
     DnsServer dns =
         DnsServer.start(
             config.dns(),
             catalogue,
             () -> core.apply().view().auth().enabled(),
+            labels,
             core.resources(),
             core.threadPrefix() + "dns");
     undo.push(dns::close);

@@ -255,6 +255,10 @@ public final class MemberStorage {
     return directory.root();
   }
 
+  DataDirectory directory() {
+    return directory;
+  }
+
   /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
   MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
     return configured.open(

@@ -260,12 +260,14 @@ public final class CatalogueIndex {
   /** Returns the state after all puts and deletes so far. */
   public CatalogueView publish(long revision) {
     TreeEditor<Service> services = published.services().edit();
-    boolean namesChanged = false;
     for (ServiceEditor editor : edited.values()) {
       byte[] name = editor.name().getBytes(UTF_8);
       Service service = editor.freeze();
-      namesChanged |=
-          service == null ? services.remove(name) != null : services.put(name, service) == null;
+      if (service == null) {
+        services.remove(name);
+      } else {
+        services.put(name, service);
+      }
     }
     edited.clear();
     published =
@@ -273,7 +275,6 @@ public final class CatalogueIndex {
             true,
             revision,
             services.freeze(),
-            published.namesVersion() + (namesChanged ? 1 : 0),
             controls.publish(),
             skipped.publish(),
             history.publish(),

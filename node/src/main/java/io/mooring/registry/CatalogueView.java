@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * @param loaded false until the store has been read for the first time; nothing is known before
  * @param revision store revision of the newest change that it contains
  * @param services by name in UTF-8; each has at least one instance
- * @param namesVersion grows whenever a service appears or disappears
  * @param controls the operators' control keys, by key
  * @param skipped the keys whose values do not decode, by key
  * @param history the latest changes of instances
@@ -24,7 +23,6 @@ public record CatalogueView(
     boolean loaded,
     long revision,
     PersistentTree<Service> services,
-    long namesVersion,
     PersistentTree<Control> controls,
     PersistentTree<Skipped> skipped,
     History history,
@@ -38,7 +36,6 @@ public record CatalogueView(
           false,
           0,
           PersistentTree.empty(),
-          0,
           PersistentTree.empty(),
           PersistentTree.empty(),
           History.EMPTY,

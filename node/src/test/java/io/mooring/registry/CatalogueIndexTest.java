@@ -26,7 +26,6 @@ class CatalogueIndexTest {
 
     assertThat(instances(first)).containsExactly("cart h:1 UP", "pay 10.0.0.1:1 UP");
     assertThat(second.service("cart")).isSameAs(first.service("cart"));
-    assertThat(second.namesVersion()).isEqualTo(first.namesVersion());
     Service pay = second.service("pay");
     assertThat(pay.tally().layouts()).containsExactly(Layout.MOORING, Layout.KRATOS);
     assertThat(pay.upInstances()).extracting(Instance::port).containsExactly(80, 1);
@@ -36,7 +35,6 @@ class CatalogueIndexTest {
 
     CatalogueView third = keys.delete("/services/cart/h:1").view();
     assertThat(third.service("cart")).isNull();
-    assertThat(third.namesVersion()).isGreaterThan(second.namesVersion());
   }
 
   @Test

@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  *   member/log/        segments of the log, or a link to wal-dir, see {@link LogDirectory}
  *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
  *   member/engine-1/   one generation of one engine
+ *   member/dns-labels  the service that each DNS label stands for; only with listen-dns
  *   fixtures/          certificates of auto-tls and peer-auto-tls
  * </pre>
  *
@@ -175,6 +176,16 @@ public final class DataDirectory implements AutoCloseable {
   /** Segments of the log. */
   public Path log() {
     return log;
+  }
+
+  /** The file in which DNS keeps the owners of its labels. */
+  public Path dnsLabels() {
+    return root.resolve(MemberFolder.NAME).resolve("dns-labels");
+  }
+
+  /** Replaces a file of this directory atomically. Any thread; blocks. */
+  public void replace(Path file, byte[] content) throws IOException {
+    syncs.replace(file, content);
   }
 
   /** The engine directories; {@code settle} must run before the live engine is opened. */

@@ -48,7 +48,7 @@ public final class DnsMeter {
     return connections;
   }
 
-  /** Labels that the names of several services map to, as of the last query. */
+  /** Labels that the names of several services map to. */
   public int collisions() {
     return collisions;
   }

@@ -57,8 +57,13 @@ public final class DnsServer implements AutoCloseable {
   /** A port that is free for TCP may be taken for UDP. */
   private static final int ANY_PORT_ATTEMPTS = 20;
 
+  /** Without queries, services claim their labels at most this long after they have arrived. */
+  private static final long UPDATE_MS = 500;
+
   private final DnsMeter meter = new DnsMeter();
   private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
+  private final LabelFile labels;
+  private final ServiceIndex index;
   private final Zone zone;
   private final EventLoopGroup loop;
   private volatile @Nullable Thread thread;
@@ -68,9 +73,12 @@ public final class DnsServer implements AutoCloseable {
       DnsSettings settings,
       CatalogueReader catalogue,
       BooleanSupplier usersEnabled,
+      LabelFile labels,
       String threadName) {
     this.address = Check.present(settings.listen(), "an address for DNS");
-    ServiceIndex index = new ServiceIndex(catalogue, usersEnabled, settings, random, meter);
+    this.labels = labels;
+    LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
+    this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners);
     this.zone =
         new Zone(settings.domain(), settings.ttlSeconds(), address.getAddress(), index, random);
     ThreadFactory threads =
@@ -88,21 +96,26 @@ public final class DnsServer implements AutoCloseable {
    *
    * @param settings with an address
    * @param usersEnabled asked for each query
+   * @param labels closes with the server
    * @throws StartException if it cannot listen; nothing is left open
    */
   public static DnsServer start(
       DnsSettings settings,
       CatalogueReader catalogue,
       BooleanSupplier usersEnabled,
+      LabelFile labels,
       Resources resources,
       String threadName) {
-    DnsServer server = new DnsServer(settings, catalogue, usersEnabled, threadName);
+    DnsServer server = new DnsServer(settings, catalogue, usersEnabled, labels, threadName);
     try {
       server.listen(settings, resources);
     } catch (RuntimeException e) {
       server.close();
       throw e;
     }
+    var unused =
+        server.loop.scheduleWithFixedDelay(
+            server.index::update, UPDATE_MS, UPDATE_MS, TimeUnit.MILLISECONDS);
     LOG.info(
         "answering DNS for {} at {}",
         String.join(".", settings.domain()),
@@ -210,5 +223,7 @@ public final class DnsServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    index.update(); // the server's thread has ended, so this one may
+    labels.close();
   }
 }

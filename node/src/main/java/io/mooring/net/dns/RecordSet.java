@@ -99,12 +99,13 @@ final class RecordSet {
       return;
     }
     int length = offsets[1];
-    int count = Math.min(size(), out.capacityFor(length));
+    int whole = out.wholeAnswer(size());
+    int count = Math.min(whole, out.capacityFor(length));
     for (int place = 0; place < count; place++) {
       draw(place, random);
     }
     out.answer(type, data, length, order, count);
-    if (count < size()) {
+    if (count < whole) {
       out.truncate();
     }
   }

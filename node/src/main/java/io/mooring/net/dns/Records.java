@@ -147,7 +147,7 @@ final class Records {
 
   /** Writes the SRV records, and then the addresses of their targets as far as they fit. */
   void answerServices(ResponseWriter out, RandomGenerator random) {
-    int count = services.size();
+    int count = out.wholeAnswer(services.size());
     int[] addresses = new int[count];
     int[] nameOffsets = new int[count];
     for (int place = 0; place < count; place++) {

@@ -25,7 +25,7 @@ final class Responder {
   Responder(DnsSettings settings, Zone zone, DnsMeter meter) {
     this.zone = zone;
     this.maxUdpBytes = settings.maxUdpBytes();
-    this.out = new ResponseWriter(settings.ttlSeconds(), maxUdpBytes);
+    this.out = new ResponseWriter(settings.ttlSeconds(), maxUdpBytes, settings.maxRecords());
     this.meter = meter;
   }
 

@@ -39,22 +39,27 @@ final class ResponseWriter {
   private final ByteBuffer out = ByteBuffer.allocate(Wire.MAX_TCP_BYTES);
   private final int ttlSeconds;
   private final int maxUdpBytes;
+  private final int maxAnswers;
   private int capacity;
+  private boolean overTcp;
   private boolean truncated;
 
   /**
    * Creates a writer.
    *
    * @param maxUdpBytes the size that responses with EDNS state as this server's
+   * @param maxAnswers records of a name in one response
    */
-  ResponseWriter(int ttlSeconds, int maxUdpBytes) {
+  ResponseWriter(int ttlSeconds, int maxUdpBytes, int maxAnswers) {
+    this.maxAnswers = maxAnswers;
     this.ttlSeconds = ttlSeconds;
     this.maxUdpBytes = maxUdpBytes;
   }
 
-  /** Writes the header and the question of a response of at most so many bytes. */
+  /** Writes the header and the question of a response of at most {@code maxBytes}. */
   void begin(Query query, int maxBytes) {
     capacity = maxBytes - (query.hasEdns() ? OPT_BYTES : 0);
+    overTcp = maxBytes == Wire.MAX_TCP_BYTES;
     truncated = false;
     boolean question = query.name.length > 0;
     out.clear().putShort((short) query.id).putShort((short) 0);
@@ -62,6 +67,11 @@ final class ResponseWriter {
     if (question) {
       out.put(query.name).putShort((short) query.type).putShort((short) query.recordClass);
     }
+  }
+
+  /** Returns how many of a name's records make a whole answer. */
+  int wholeAnswer(int records) {
+    return Math.min(records, maxAnswers);
   }
 
   /** The offset of the next record's data. */
@@ -128,7 +138,7 @@ final class ResponseWriter {
     out.putShort(section.countOffset, (short) (out.getShort(section.countOffset) + records));
   }
 
-  /** Tells the client to ask again over TCP. */
+  /** Records that the answer lacks records. Over UDP that sends the client to TCP. */
   void truncate() {
     truncated = true;
   }
@@ -147,7 +157,8 @@ final class ResponseWriter {
         Wire.RESPONSE
             | (query.flags & (Wire.OPCODE | Wire.RECURSION_DESIRED | Wire.CHECKING_DISABLED))
             | (rcode == Rcode.NOERROR || rcode == Rcode.NXDOMAIN ? Wire.AUTHORITATIVE : 0)
-            | (truncated ? Wire.TRUNCATED : 0)
+            // Resolvers discard an answer over TCP that has this flag, since none is larger.
+            | (truncated && !overTcp ? Wire.TRUNCATED : 0)
             | (rcode.number & 0xF);
     out.putShort(FLAGS_OFFSET, (short) flags);
     if (query.hasEdns()) {

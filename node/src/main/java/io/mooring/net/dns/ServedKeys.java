@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.Instance;
 import io.mooring.registry.Service;
+import io.mooring.registry.Source;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The keys whose instances DNS may show: those under the named prefixes, or all. */
 final class ServedKeys {
@@ -12,12 +15,23 @@ final class ServedKeys {
   /** Disjoint, so that no instance counts twice. */
   private final List<KeyRange> ranges;
 
-  ServedKeys(List<String> prefixes) {
+  ServedKeys(List<String> named) {
+    List<String> prefixes = named.stream().flatMap(ServedKeys::withStandby).distinct().toList();
     this.ranges =
         prefixes.stream()
             .filter(own -> prefixes.stream().noneMatch(other -> isWithin(own, other)))
             .map(prefix -> KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)))
             .toList();
+  }
+
+  /** An instance of the Java client that is not up has moved, but its service keeps its names. */
+  private static Stream<String> withStandby(String prefix) {
+    String serving = Source.SERVING.prefix();
+    if (!prefix.startsWith(serving) && !serving.startsWith(prefix)) {
+      return Stream.of(prefix);
+    }
+    String rest = prefix.substring(Math.min(prefix.length(), serving.length()));
+    return Stream.of(prefix, Source.STANDBY.prefix() + rest);
   }
 
   private static boolean isWithin(String prefix, String other) {
@@ -26,6 +40,11 @@ final class ServedKeys {
 
   boolean areNamed() {
     return !ranges.isEmpty();
+  }
+
+  boolean include(@Nullable Instance instance) {
+    return instance != null
+        && (ranges.isEmpty() || ranges.stream().anyMatch(range -> range.contains(instance.key())));
   }
 
   /** Whether a service has such an instance, of any status. */

@@ -3,10 +3,14 @@ package io.mooring.net.dns;
 import io.mooring.config.DnsSettings;
 import io.mooring.registry.CatalogueReader;
 import io.mooring.registry.CatalogueView;
+import io.mooring.registry.Change;
+import io.mooring.registry.History;
 import io.mooring.registry.Service;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,11 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the service behind a label, in the newest view of the catalogue. All work is done when a
- * query needs it, so changes cost nothing while nobody asks. One thread.
- *
- * <p>Services are never merged, since that would send traffic to the wrong one. A label belongs to
- * the service with exactly that name, or else to the only one whose name maps to it.
+ * Finds the service for a label, and its records, in the newest view of the catalogue. It catches
+ * up with the changes when a query needs them, or when it is {@link #update updated}. One thread.
  */
 final class ServiceIndex {
 
@@ -33,15 +34,16 @@ final class ServiceIndex {
   private final ServedKeys served;
   private final List<String> domain;
   private final RandomGenerator random;
-  private final DnsMeter meter;
+  private final LabelOwners owners;
 
-  /** By service name: the labels of those names that are no label themselves. */
-  private Map<String, List<String>> labelsByName = Map.of();
+  /** The services that {@link #owners} knows to be present. */
+  private final Set<String> names = new HashSet<>();
 
-  private Map<String, List<String>> namesByLabel = Map.of();
-  private Set<String> collisions = Set.of();
   private final Map<String, ServiceRecords> recordsByName = new HashMap<>();
-  private long namesVersion = -1;
+
+  /** The number of the next change in the catalogue's history; negative before the first view. */
+  private long nextChange = -1;
+
   private boolean hiddenByUsers;
 
   ServiceIndex(
@@ -49,13 +51,13 @@ final class ServiceIndex {
       BooleanSupplier usersEnabled,
       DnsSettings settings,
       RandomGenerator random,
-      DnsMeter meter) {
+      LabelOwners owners) {
     this.catalogue = catalogue;
     this.usersEnabled = usersEnabled;
     this.served = new ServedKeys(settings.prefixes());
     this.domain = settings.domain();
     this.random = random;
-    this.meter = meter;
+    this.owners = owners;
   }
 
   CatalogueView view() {
@@ -67,11 +69,9 @@ final class ServiceIndex {
     if (isHiddenByUsers()) {
       return null;
     }
-    if (view.namesVersion() != namesVersion) {
-      indexNames(view);
-    }
-    Service service = Labels.isOwnLabel(label) ? served(view, label) : null;
-    return service == null ? onlyMapped(view, label) : service;
+    catchUp(view);
+    String name = owners.resolve(label);
+    return name == null ? null : view.service(name);
   }
 
   /** Returns the first of its labels that stands for the service with this name. */
@@ -110,61 +110,59 @@ final class ServiceIndex {
     return hidden;
   }
 
-  private @Nullable Service served(CatalogueView view, String name) {
-    Service service = view.service(name);
-    return service != null && served.includeSomeOf(service) ? service : null;
-  }
-
-  /** Services that are not served do not count, or the answer would give them away. */
-  private @Nullable Service onlyMapped(CatalogueView view, String label) {
-    Service only = null;
-    for (String name : namesByLabel.getOrDefault(label, List.of())) {
-      Service service = served(view, name);
-      if (service != null && only != null) {
-        return null;
-      }
-      only = service == null ? only : service;
+  /** Lets services claim their labels, also while nobody asks. */
+  void update() {
+    CatalogueView view = view();
+    if (view.loaded()) {
+      catchUp(view);
+      owners.trim();
     }
-    return only;
   }
 
-  private void indexNames(CatalogueView view) {
-    Map<String, List<String>> labels = new HashMap<>();
-    Map<String, List<String>> names = new HashMap<>();
-    for (var cursor = view.services().cursor(); cursor.next(); ) {
-      String name = cursor.value().name();
-      if (!Labels.isOwnLabel(name)) {
-        List<String> own = labelsByName.get(name);
-        labels.put(name, own == null ? Labels.allOf(name) : own);
+  /** Services that are not served claim nothing, or an answer would give them away. */
+  private void catchUp(CatalogueView view) {
+    History history = view.history();
+    if (!view.loaded() || nextChange == history.end()) {
+      return;
+    }
+    Set<String> changed = new LinkedHashSet<>();
+    if (nextChange < history.start()) {
+      changed.addAll(names);
+      changed.addAll(servedNames(view));
+    }
+    for (long number = Math.max(nextChange, history.start()); number < history.end(); number++) {
+      Change change = history.get(number);
+      if (served.include(change.before()) || served.include(change.after())) {
+        changed.add(change.service());
       }
     }
-    labels.forEach(
-        (name, own) ->
-            own.forEach(
-                label -> names.computeIfAbsent(label, any -> new ArrayList<>(1)).add(name)));
-    labelsByName = labels;
-    namesByLabel = names;
-    namesVersion = view.namesVersion();
-    recordsByName.keySet().removeIf(name -> view.service(name) == null);
-    reportCollisions(view);
+    nextChange = history.end();
+    changed.stream().filter(names::add).forEach(owners::arrive);
+    for (String name : changed) {
+      Service service = view.service(name);
+      if (service == null || !served.includeSomeOf(service)) {
+        names.remove(name);
+        recordsByName.remove(name);
+        owners.leave(name);
+      }
+    }
   }
 
-  private void reportCollisions(CatalogueView view) {
-    Set<String> found = new HashSet<>();
-    namesByLabel.forEach(
-        (label, names) -> {
-          boolean owned = view.service(label) != null;
-          if ((owned || names.size() > 1) && found.add(label) && !collisions.contains(label)) {
-            // Labels, unlike names, cannot forge a line of the log.
-            LOG.warn(
-                "the names of several services map to the DNS label {}, which stands for {};"
-                    + " use {}",
-                label,
-                owned ? "the one with exactly that name" : "none of them",
-                names.stream().map(Labels::withChecksum).sorted().limit(10).toList());
-          }
-        });
-    collisions = found;
-    meter.collisions = found.size();
+  /**
+   * Returns the names in the likely order of their arrival, which is not known. A name that is the
+   * checksum label of another one comes after that, so it yields.
+   */
+  private List<String> servedNames(CatalogueView view) {
+    Map<String, Long> oldestKeys = new HashMap<>();
+    for (var services = view.services().cursor(); services.next(); ) {
+      for (var instances = services.value().instances().cursor(); instances.next(); ) {
+        if (served.include(instances.value())) {
+          oldestKeys.merge(services.value().name(), instances.value().modRevision(), Math::min);
+        }
+      }
+    }
+    List<String> all = new ArrayList<>(oldestKeys.keySet());
+    all.sort(Comparator.comparing(Labels::isOwnLabel).thenComparing(oldestKeys::get));
+    return all;
   }
 }

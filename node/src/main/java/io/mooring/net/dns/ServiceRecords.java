@@ -8,8 +8,10 @@ import io.mooring.registry.Service;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +52,7 @@ final class ServiceRecords {
     return main;
   }
 
-  /** Returns the records of the endpoints with a scheme; null if there is none. */
+  /** Returns the records of the endpoints with a scheme; null if no instance has one. */
   @Nullable Records withScheme(Service current, String scheme) {
     if (byScheme == null) {
       Map<String, List<Destination>> grouped = new HashMap<>();
@@ -64,10 +66,31 @@ final class ServiceRecords {
         }
       }
       Map<String, Records> encoded = new HashMap<>();
+      if (!isLarge(current)) {
+        schemes(current).forEach(name -> grouped.putIfAbsent(name, List.of()));
+      }
       grouped.forEach((name, destinations) -> encoded.put(name, new Records(destinations, domain)));
       byScheme = encoded;
     }
-    return byScheme.get(scheme);
+    Records records = byScheme.get(scheme);
+    return records == null && isLarge(current) ? new Records(List.of(), domain) : records;
+  }
+
+  /** Whether it takes too long to prove that no instance has a scheme. */
+  private static boolean isLarge(Service current) {
+    return current.instances().size() > Limits.DNS_INSTANCES;
+  }
+
+  /** Returns the schemes of the instances of any status, whose names exist. */
+  private Set<String> schemes(Service current) {
+    Set<String> schemes = new HashSet<>();
+    for (var all = current.instances().cursor(); all.next(); ) {
+      if (served.include(all.value())) {
+        all.value().endpoints().forEach(endpoint -> schemes.add(endpoint.scheme()));
+      }
+    }
+    schemes.remove("");
+    return schemes;
   }
 
   private static Destination mainOf(Instance instance) {

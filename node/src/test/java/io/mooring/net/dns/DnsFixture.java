@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -45,7 +46,8 @@ final class DnsFixture implements CatalogueReader {
     this.settings = settings;
     this.index = new CatalogueIndex(Source.DEFAULTS, catalogueBytes);
     SplittableRandom random = new SplittableRandom(1);
-    ServiceIndex services = new ServiceIndex(this, () -> usersEnabled, settings, random, meter);
+    LabelOwners owners = new LabelOwners(unsavedLabels(), settings.labelOwners(), meter);
+    ServiceIndex services = new ServiceIndex(this, () -> usersEnabled, settings, random, owners);
     this.zone =
         new Zone(
             settings.domain(),
@@ -63,7 +65,13 @@ final class DnsFixture implements CatalogueReader {
         7,
         List.of(prefixes),
         rateLimit,
-        1_232);
+        1_232,
+        Integer.MAX_VALUE,
+        List.of());
+  }
+
+  static LabelFile unsavedLabels() {
+    return new LabelFile(Path.of("no-such-file"), (file, content) -> {}, "test-labels");
   }
 
   @Override

@@ -11,22 +11,27 @@ import io.mooring.MemberException;
 import io.mooring.MooringMember;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Users;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
@@ -70,6 +75,64 @@ class DnsMemberTest {
   }
 
   @Test
+  @Tag("long")
+  void aLabelKeepsItsOwnerOverARestartUntilAFlagNamesAnother(@TempDir Path data) {
+    try (MooringMember member = start(data)) {
+      api(member).put("/services/api/a", "{'Addr':'10.0.0.1:1'}", 0);
+      api(member).put("/services/API/a", "{'Addr':'10.0.0.2:1'}", 0);
+      api(member).delete("/services/api/a");
+      api(member).get("services");
+    }
+    try (MooringMember member = start(data)) {
+      assertThat(ask(member, "api", Type.A).getRcode()).isEqualTo(Rcode.NXDOMAIN);
+    }
+    try (MooringMember member = start(data, "--dns-label-owners=API")) {
+      assertThat(ask(member, "api", Type.A).getSection(Section.ANSWER))
+          .map(Record::rdataToString)
+          .containsExactly("10.0.0.2");
+    }
+  }
+
+  @Test
+  void anAnswerWithinTheLimitOfRecordsIsWhole(@TempDir Path data) {
+    try (MooringMember member = start(data, "--dns-max-records=2")) {
+      for (int i = 1; i <= 3; i++) {
+        api(member).put("/services/pay/" + i, "{'Addr':'10.0.0." + i + ":1'}", 0);
+      }
+      for (int type : new int[] {Type.A, Type.SRV}) {
+        Message response = ask(member, "pay", type);
+        assertThat(response.getSection(Section.ANSWER)).hasSize(2);
+        assertThat(response.getHeader().getFlag(Flags.TC)).isFalse();
+      }
+    }
+  }
+
+  private static MooringMember start(Path data, String... flags) {
+    return MooringMember.builder()
+        .engine("memory")
+        .dataDir(data)
+        .set("listen-dns", "127.0.0.1:0")
+        .flags(flags)
+        .start();
+  }
+
+  private static CatalogueClient api(MooringMember member) {
+    return new CatalogueClient(member.clientUrls().get(0).getPort());
+  }
+
+  private static Message ask(MooringMember member, String label, int type) {
+    api(member).get("services"); // waits until the catalogue has all writes
+    int port = URI.create("dns://" + member.setting("listen-dns")).getPort();
+    try {
+      return DnsSockets.ask(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+          query(label + ".service.mooring.", type));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
   void aPortThatIsTakenEndsTheStartBeforeAnyFileIsWritten(@TempDir Path data) throws IOException {
     try (DatagramSocket taken = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + taken.getLocalPort();
@@ -94,6 +157,7 @@ class DnsMemberTest {
     "dns-ttl, 25h, must be whole seconds",
     "dns-rate-limit, -1, must be from 0",
     "dns-max-udp-bytes, 511, must be from 512",
+    "dns-max-records, -1, must be from 0",
     "catalogue, false, needs the catalogue",
   })
   void namesABadSetting(String flag, String value, String rule) {

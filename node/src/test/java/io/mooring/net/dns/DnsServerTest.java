@@ -45,7 +45,12 @@ class DnsServerTest {
 
   private DnsServer start(int port, int rateLimit) {
     return DnsServer.start(
-        DnsFixture.settings(port, rateLimit, "mooring"), dns, () -> false, SMALL, "dns-test");
+        DnsFixture.settings(port, rateLimit, "mooring"),
+        dns,
+        () -> false,
+        DnsFixture.unsavedLabels(),
+        SMALL,
+        "dns-test");
   }
 
   private static Map<String, Long> dropped(DnsServer server) {

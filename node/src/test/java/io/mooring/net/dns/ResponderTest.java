@@ -133,6 +133,15 @@ class ResponderTest {
   }
 
   @Test
+  void anAnswerOverTcpNeverSendsTheClientToTcp() {
+    dns.registerMany("many", 1_700);
+    Message response = dns.ask(MANY, SRV);
+    assertThat(response.getSection(Section.ANSWER)).hasSize(1_597);
+    assertThat(response.getHeader().getFlag(Flags.TC)).isFalse();
+    assertThat(dns.meter.truncated()).isOne();
+  }
+
+  @Test
   void missingAdditionalRecordsAreNoTruncation() {
     dns.registerMany("ten", 10);
     Message response = dns.overUdp(query("ten.service.mooring.", SRV));

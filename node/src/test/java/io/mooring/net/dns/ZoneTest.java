@@ -132,7 +132,7 @@ class ZoneTest {
   void aVeryLargeServiceIsSampledAnewAgainAndAgain() {
     dns.registerMany("pay", 10_001);
     Message first = dns.ask(PAY, A);
-    assertThat(first.getHeader().getFlag(Flags.TC)).isTrue();
+    assertThat(first.getHeader().getFlag(Flags.TC)).isFalse();
     assertThat(first.getSection(Section.ANSWER)).hasSize(4_093);
     Set<Record> sample = new HashSet<>();
     for (int i = 0; i < 3_000 && sample.size() <= 5_001; i++) {
@@ -211,22 +211,14 @@ class ZoneTest {
   }
 
   @Test
-  void neverMergesServicesWhoseNamesCollide() {
-    String usual = "user-rpc.service.mooring.";
-    String dotted = Labels.withChecksum("user.rpc") + ".service.mooring";
-    dns.register("user.rpc", "a", 1, "grpc://10.0.0.1:1");
-    assertThat(dns.answers(usual, A)).containsExactly("10.0.0.1");
-    assertThat(dns.zone.nameOf("user.rpc")).hasValue("user-rpc.service.mooring");
-    assertThat(dns.meter.collisions()).isZero();
-
-    dns.register("User_RPC", "a", 1, "grpc://10.0.0.2:1");
-    assertNegative(dns.ask(usual, A), NXDOMAIN);
-    assertThat(dns.meter.collisions()).isOne();
-
-    dns.register("user-rpc", "a", 1, "grpc://10.0.0.3:1");
-    assertThat(dns.answers(usual, A)).containsExactly("10.0.0.3");
-    assertThat(dns.zone.nameOf("user.rpc")).hasValue(dotted);
-    assertThat(dns.answers(dotted + ".", A)).containsExactly("10.0.0.1");
+  void aServiceOfWhichNothingIsUpKeepsAllItsNames() {
+    DnsFixture named = new DnsFixture("/services/pay/");
+    for (DnsFixture each : List.of(dns, named)) {
+      each.put("/mooring/registry/standby/pay/a", DnsFixture.value("pay", "a", 1, "http://h:1"));
+      assertNegative(each.ask(PAY, A), NOERROR);
+      assertNegative(each.ask("_http._tcp." + PAY, SRV), NOERROR);
+      assertNegative(each.ask("_grpc._tcp." + PAY, SRV), NXDOMAIN);
+    }
   }
 
   @Test

@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mooring.client.MooringClient;
+import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
+import io.mooring.client.Txn;
+import io.mooring.testing.Sources;
 import io.mooring.testing.Tools;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -38,10 +41,16 @@ class DnsIT {
   private static final String HOST = "127.0.0.1";
   private static final String PAY = "pay.service.mooring.";
 
+  private static final Duration WITHOUT_HOLD = Duration.ofSeconds(20);
+
   private static void eventually(ThrowingRunnable assertion) {
+    within(Duration.ofMinutes(1), assertion);
+  }
+
+  private static void within(Duration limit, ThrowingRunnable assertion) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(20))
-        .atMost(Duration.ofMinutes(1))
+        .atMost(limit)
         .ignoreExceptionsInstanceOf(IOException.class)
         .untilAsserted(assertion);
   }
@@ -52,8 +61,12 @@ class DnsIT {
   }
 
   private static String dig(ClusterMember member, String... arguments) throws IOException {
+    return dig(member.dnsAddress().getPort(), arguments);
+  }
+
+  private static String dig(int port, String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of(Tools.need("dig", "bind9-dnsutils").toString()));
-    command.addAll(List.of("-r", "@" + HOST, "-p", "" + member.dnsAddress().getPort()));
+    command.addAll(List.of("-r", "@" + HOST, "-p", "" + port));
     command.addAll(List.of(arguments));
     Process dig = new ProcessBuilder(command).redirectErrorStream(true).start();
     return new String(dig.getInputStream().readAllBytes(), UTF_8);
@@ -137,10 +150,17 @@ class DnsIT {
       try {
         Registration first = register(client, url(a), 256);
         eventually(() -> assertThat(answers(port)).containsOnly("a"));
-        register(client, url(b), 3 * 256);
+        Registration second = register(client, url(b), 3 * 256);
         eventually(() -> assertThat(Collections.frequency(answers(port), "b")).isEqualTo(15));
         first.close();
         eventually(() -> assertThat(answers(port)).containsOnly("b"));
+        // HAProxy's own holds of 30 s would outlast these waits.
+        second.setStatus(ServiceInstance.Status.DRAINED).join();
+        within(WITHOUT_HOLD, () -> assertThat(answers(port)).doesNotContain("b"));
+        second.setStatus(ServiceInstance.Status.UP).join();
+        eventually(() -> assertThat(answers(port)).containsOnly("b"));
+        second.close();
+        within(WITHOUT_HOLD, () -> assertThat(answers(port)).doesNotContain("b"));
       } finally {
         haproxy.destroyForcibly().waitFor();
       }
@@ -160,18 +180,109 @@ class DnsIT {
           timeout connect 10s
           timeout client 10s
           timeout server 10s
-        resolvers mooring
-          nameserver m0 127.0.0.1:%d
-          accepted_payload_size 8192
-          timeout resolve 100ms
-          hold obsolete 100ms
-        listen pay
+        frontend in
           bind 127.0.0.1:%d
-          balance roundrobin
-          default-server init-addr none resolve-opts allow-dup-ip
-          server-template pay 4 _pay._tcp.service.mooring resolvers mooring
+          default_backend pay
         """
-        .formatted(dnsPort, port);
+            .formatted(port)
+        + fromManual("resolvers mooring", dnsPort).replaceFirst(" *nameserver m2 .*\n", "");
+  }
+
+  /** Returns a block of settings of the manual, with this test's member as the server. */
+  private static String fromManual(String start, int dnsPort) {
+    String page = Sources.read(Sources.root().resolve("docs/dns.md"));
+    int from = page.indexOf("```\n" + start) + "```\n".length();
+    return page.substring(from, page.indexOf("```", from))
+        .replace("10.0.0.1", HOST)
+        .replace("8600", Integer.toString(dnsPort));
+  }
+
+  @Test
+  void unboundResolvesAServiceThatIsLargerThanAnyAnswer(@TempDir Path directory) throws Exception {
+    Path program = Tools.need("unbound", "unbound");
+    int port = Tools.freePort();
+    try (MooringCluster cluster = MooringCluster.builder().dns().start()) {
+      int dnsPort = cluster.member(0).dnsAddress().getPort();
+      // The root, too, goes to the member, so that the resolver asks no other host.
+      String config =
+          """
+          server:
+            interface: 127.0.0.1@%d
+            outgoing-interface: 127.0.0.1
+            do-ip6: no
+            do-not-query-localhost: no
+            module-config: "iterator"
+            username: ""
+            chroot: ""
+            directory: "."
+            pidfile: ""
+            use-syslog: no
+          forward-zone:
+            name: "."
+            forward-addr: 127.0.0.1@%d
+          """
+                  .formatted(port, dnsPort)
+              + fromManual("server:", dnsPort);
+      Files.writeString(directory.resolve("conf"), config);
+      List<String> command = List.of(program.toString(), "-d", "-c", "conf");
+      assertResolves(cluster, command, directory, port, 1_597);
+    }
+  }
+
+  @Test
+  void bindResolvesALargeServiceWithinItsLimitOfRecords(@TempDir Path directory) throws Exception {
+    Path program = Tools.need("named", "bind9");
+    int port = Tools.freePort();
+    try (MooringCluster cluster =
+        MooringCluster.builder().dns().flag("dns-max-records", "100").start()) {
+      int dnsPort = cluster.member(0).dnsAddress().getPort();
+      // The root, too, goes to the member, so that the resolver asks no other host.
+      String config =
+          """
+          options {
+            directory "."; pid-file none; session-keyfile none;
+            listen-on port %d { 127.0.0.1; }; listen-on-v6 { none; };
+            query-source address 127.0.0.1;
+            dnssec-validation no; validate-except { "mooring"; };
+            forward only; forwarders { 127.0.0.1 port %d; };
+          };
+          controls { };
+          server ::/0 { bogus yes; };
+          """
+                  .formatted(port, dnsPort)
+              + fromManual("zone", dnsPort);
+      Files.writeString(directory.resolve("conf"), config);
+      List<String> command = List.of(program.toString(), "-g", "-4", "-n", "1", "-c", "conf");
+      assertResolves(cluster, command, directory, port, 100);
+    }
+  }
+
+  /** Registers 1,700 instances, and asks a resolver for them. */
+  private static void assertResolves(
+      MooringCluster cluster, List<String> resolver, Path directory, int port, int records)
+      throws Exception {
+    Tools.need("dig", "bind9-dnsutils");
+    try (MooringClient client = MooringClient.connect(cluster.endpoints())) {
+      for (int block = 0; block < 17; block++) {
+        List<Put> puts = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+          String address = "10.0." + block + "." + i + ":9000";
+          puts.add(Put.of("/services/pay/" + address, "{\"Addr\":\"" + address + "\"}"));
+        }
+        await(client.execute(Txn.of(puts.toArray(Put[]::new))));
+      }
+    }
+    Process process =
+        new ProcessBuilder(resolver)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("log").toFile())
+            .start();
+    try {
+      eventually(() -> assertThat(dig(port, "+short", "SRV", PAY).lines()).hasSize(records));
+    } finally {
+      process.destroyForcibly().waitFor();
+    }
   }
 
   private static HttpServer backend(String name) throws IOException {
