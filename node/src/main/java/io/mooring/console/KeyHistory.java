@@ -84,7 +84,8 @@ final class KeyHistory {
     for (long to = newest, step = 16; to >= from && whole; to -= step, step *= 2) {
       whole = collect(keys, range, Math.max(from, to - step + 1), to, last);
     }
-    boolean gap = !whole || (after > 0 && from > after + 1);
+    // A page that is ahead of the store has seen a history that is lost.
+    boolean gap = !whole || (after > 0 && from > after + 1) || after > newest;
     Rows rows = new Rows(MAX_CHANGES);
     for (Change change : last) {
       if (rows.isFull()) {

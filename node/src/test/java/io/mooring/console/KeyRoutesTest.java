@@ -133,6 +133,9 @@ class KeyRoutesTest {
     changes = root.call("keys/changes", after.put("after", last));
     assertThat(objects(changes, "rows")).hasSize(50);
     assertThat(changes.getBoolean("gap")).isTrue();
+
+    changes = root.call("keys/changes", after.put("after", last + 1_000_000));
+    assertThat(changes.getBoolean("gap")).as("after a revision of a lost history").isTrue();
   }
 
   @Test

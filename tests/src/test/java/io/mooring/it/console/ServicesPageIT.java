@@ -7,11 +7,13 @@ import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The page Services, in a browser. */
@@ -137,6 +139,32 @@ class ServicesPageIT {
       }
       browser.awaitText("main", "The catalogue is incomplete");
       assertThat(browser.text("main")).doesNotContain("secret", "10.9.9.");
+    }
+  }
+
+  @Test
+  void anInstanceOfALostHistoryDisappears(Browser browser, @TempDir Path directory) {
+    browser.allowFailedRequests();
+    try (ConsoleCluster cluster = ConsoleCluster.start(1)) {
+      cluster.put("/services/pay/a", instance("pay", "10.0.0.1:80", "eu-1"));
+      cluster.kill(0);
+      cluster.servers().backUp(0, directory.resolve("copy"));
+      cluster.restart(0);
+      cluster.leader();
+      browser.open(cluster.url(0), "services?service=pay");
+      browser.awaitText(ROWS, "10.0.0.1:80");
+      IntStream.range(0, 5).forEach(i -> cluster.put("elsewhere", ""));
+      cluster.put("/services/pay/lost", instance("pay", "10.0.0.2:80", "eu-1"));
+      browser.awaitText(".timeline", "10.0.0.2:80 arrived");
+
+      cluster.kill(0);
+      cluster.servers().putBack(0, directory.resolve("copy"));
+      cluster.restart(0);
+      cluster.leader();
+      cluster.put("/services/pay/new", instance("pay", "10.0.0.3:80", "eu-1"));
+      browser.awaitText(ROWS, "10.0.0.3:80");
+      browser.awaitNoText(ROWS, "10.0.0.2:80");
+      browser.awaitNoText(".timeline", "10.0.0.2:80");
     }
   }
 

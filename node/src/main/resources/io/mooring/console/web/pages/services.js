@@ -58,7 +58,7 @@ class ServicesPage extends Page {
         } else if (line.type === 'reset' || (line.type === 'progress' && opening)) {
           // Only a list that is read after the stream has begun leaves no gap.
           opening = false;
-          void this.#live.reload();
+          void this.#live.restart();
         }
       },
     });

@@ -29,7 +29,7 @@ class App extends Element {
   #link = current();
   /** @type {import('../lib/element.js').Page | undefined} */
   #page;
-  /** For which page and user #page was made. */
+  /** For which page, user and cluster #page was made. After a restore, its revisions mean nothing. */
   #made = '';
   /** @type {Set<string>} pages whose files did not arrive; a browser does not try a module twice */
   #missing = new Set();
@@ -75,7 +75,8 @@ class App extends Element {
     const title = this.#needsLogin ? 'Log in' : (PAGES.find(({ name }) => name === page)?.title ?? 'No such page');
     document.title = [title, session.member?.name, 'Mooring'].filter(Boolean).join(' · ');
     const tag = `mc-${page}-page`;
-    const wanted = session.known && !this.#needsLogin && customElements.get(tag) ? `${page} ${session.user}` : '';
+    const ready = session.known && !this.#needsLogin && customElements.get(tag);
+    const wanted = ready ? `${page} ${session.user} ${session.member?.cluster}` : '';
     if (wanted !== this.#made) {
       this.#made = wanted;
       this.#page = wanted ? /** @type {import('../lib/element.js').Page} */ (document.createElement(tag)) : undefined;

@@ -59,6 +59,7 @@ class Changes extends Element {
       seen,
       afterGap: page.gap && i === page.rows.length - 1,
     }));
+    if (BigInt(page.revision) < BigInt(this.#after)) this.rows = []; // they are of a lost history
     this.#after = page.revision;
     if (fresh.length > 0 || !this.rows) this.rows = [...fresh, ...(this.rows ?? [])].slice(0, MAX_ROWS);
   }

@@ -62,6 +62,13 @@ export class LiveCatalogue {
     this.#loading = new AbortController();
   }
 
+  /** Forgets the changes so far, which may be of a history that the store has lost, and reloads. */
+  restart() {
+    this.abort();
+    this.#recent = [];
+    return this.reload();
+  }
+
   /** Reads everything. The time of the leases comes last, since it has to wait for a leader. */
   async reload() {
     const { signal } = this.#loading;
