@@ -73,6 +73,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** A reader that waits for everything before it in the queue. */
   private record Waiter(Promise<CatalogueView> promise) implements Work {}
 
+  private final List<Source> configured;
   private final Sources sources;
   private final long maxBytes;
   private final long maxQueuedBytes;
@@ -104,6 +105,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    */
   public Catalogue(
       Settings settings, Supplier<View> store, LongSupplier unixMs, String threadName) {
+    this.configured = settings.sources();
     this.sources = new Sources(settings.sources());
     this.maxBytes = settings.maxBytes();
     this.maxQueuedBytes = Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4);
@@ -163,6 +165,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** Returns the instances to which a control key may have to be applied. Any thread. */
   public ControlQueue controlQueue() {
     return index.controlQueue();
+  }
+
+  /** Returns the prefixes that it follows. */
+  public List<Source> sources() {
+    return configured;
   }
 
   /** Returns the limit of its heap in bytes. */

@@ -1,14 +1,18 @@
 package io.mooring.registry;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.mooring.client.internal.JsonFields.field;
+import static io.mooring.registry.Fields.atLeast;
+import static io.mooring.registry.Fields.required;
+import static io.mooring.registry.Fields.strings;
+import static io.mooring.registry.Fields.text;
 
 import io.mooring.client.internal.ControlValue;
 import io.mooring.registry.Instance.Registration;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.net.URLDecoder;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Decoders {
 
-  private static final int DEFAULT_WEIGHT = 100;
+  static final int DEFAULT_WEIGHT = 100;
   private static final int KITEX_WEIGHT = 10;
   private static final int SKYDNS_PRIORITY = 10;
 
@@ -35,7 +39,7 @@ final class Decoders {
           case KRATOS -> kratos(Layout.KRATOS, object(value), Status.UP);
           case GO_MICRO -> goMicro(object(value));
           case KITEX, HERTZ -> kitex(source.layout(), object(value));
-          case DUBBO -> dubboProvider(KeyNames.lastSegment(key));
+          case DUBBO -> DubboDecoder.provider(KeyNames.lastSegment(key));
           case SKYDNS -> skyDns(object(value));
           case GO_ZERO -> goZero(value);
           case GRPC -> grpc(object(value), Status.UP);
@@ -50,15 +54,15 @@ final class Decoders {
   private static Registration underServices(JsonObject json, boolean standby)
       throws MalformedException {
     Status status = standby ? standbyStatus(json) : Status.UP;
-    boolean hasAddr = json.getValue("Addr") instanceof String;
-    if (json.getValue("endpoints") instanceof JsonArray urls && !urls.isEmpty()) {
+    boolean hasAddr = field(json, "Addr") instanceof String;
+    if (field(json, "endpoints") instanceof JsonArray urls && !urls.isEmpty()) {
       return kratos(hasAddr ? Layout.MOORING : Layout.KRATOS, json, status);
     }
     if (hasAddr) {
       return grpc(json, status);
     }
-    if (json.containsKey("serviceName") && !standby) {
-      return dubboApplication(json);
+    if (field(json, "serviceName") != null && !standby) {
+      return DubboDecoder.application(json);
     }
     throw new MalformedException("the value has neither \"endpoints\" nor \"Addr\"");
   }
@@ -73,11 +77,13 @@ final class Decoders {
 
   private static Registration kratos(Layout layout, JsonObject json, Status status)
       throws MalformedException {
-    if (!(json.getValue("endpoints") instanceof JsonArray endpoints) || endpoints.isEmpty()) {
+    if (!(field(json, "endpoints") instanceof JsonArray endpoints) || endpoints.isEmpty()) {
       throw new MalformedException("the value has no \"endpoints\"");
     }
     List<String> urls = new ArrayList<>();
     endpoints.forEach(url -> urls.add(String.valueOf(url)));
+    // Kratos picks an endpoint by its scheme, so one without a host must not hide the others.
+    urls.sort(Comparator.comparing(url -> Endpoint.parse(url) == null));
     return weighted(layout, urls, text(json, "version"), strings(json, "metadata"), status);
   }
 
@@ -92,14 +98,17 @@ final class Decoders {
 
   /** Each key has one node. The field {@code endpoints} describes methods, not addresses. */
   private static Registration goMicro(JsonObject json) throws MalformedException {
-    if (!(json.getValue("nodes") instanceof JsonArray nodes
+    if (!(field(json, "nodes") instanceof JsonArray nodes
         && !nodes.isEmpty()
         && nodes.getValue(0) instanceof JsonObject node)) {
       throw new MalformedException("the value has no \"nodes\"");
     }
     Map<String, String> metadata = strings(json, "metadata");
     metadata.putAll(strings(node, "metadata"));
-    List<String> urls = List.of(required(node, "address"));
+    // Early versions have the host alone in "address".
+    int port = atLeast(1, field(node, "port"), 0);
+    String address = required(node, "address");
+    List<String> urls = List.of(port == 0 ? address : new Endpoint("", address, port).address());
     return weighted(Layout.GO_MICRO, urls, text(json, "version"), metadata, Status.UP);
   }
 
@@ -110,71 +119,30 @@ final class Decoders {
         List.of(layout == Layout.HERTZ ? url("http", address) : address),
         "",
         strings(json, "tags"),
-        atLeast(1, json.getValue("weight"), KITEX_WEIGHT),
+        atLeast(1, field(json, "weight"), KITEX_WEIGHT),
         0,
         Status.UP);
   }
 
-  /** The key ends with the provider's URL, whose query has all its settings. */
-  private static Registration dubboProvider(String encodedUrl) throws MalformedException {
-    String[] url;
-    try {
-      url = URLDecoder.decode(encodedUrl, UTF_8).split("\\?", 2);
-    } catch (IllegalArgumentException badEscape) {
-      throw new MalformedException("the key does not end with an encoded URL");
-    }
-    if (!url[0].contains("://")) {
-      throw new MalformedException("the key does not end with an encoded URL");
-    }
-    Map<String, String> settings = new TreeMap<>();
-    for (String setting : url.length == 2 ? url[1].split("&", -1) : new String[0]) {
-      String[] pair = setting.split("=", 2);
-      if (!pair[0].isEmpty()) {
-        settings.put(pair[0], pair.length == 2 ? pair[1] : "");
-      }
-    }
-    boolean off =
-        "false".equals(settings.get("enabled")) || "true".equals(settings.get("disabled"));
-    return dubbo(url[0], settings, off);
-  }
-
-  private static Registration dubboApplication(JsonObject json) throws MalformedException {
-    boolean off =
-        Boolean.FALSE.equals(json.getValue("enabled"))
-            || Boolean.FALSE.equals(json.getValue("healthy"));
-    return dubbo(hostAndPort(json), strings(json, "metadata"), off);
-  }
-
-  private static Registration dubbo(String url, Map<String, String> metadata, boolean off) {
-    return new Registration(
-        Layout.DUBBO,
-        List.of(url),
-        metadata.getOrDefault("version", ""),
-        metadata,
-        atLeast(0, metadata.get("weight"), DEFAULT_WEIGHT),
-        0,
-        off ? Status.DOWN : Status.UP);
-  }
-
   /** Records of text alone, and those of mail servers, are no instances. */
   private static @Nullable Registration skyDns(JsonObject json) throws MalformedException {
-    if (Boolean.TRUE.equals(json.getValue("mail"))
+    if (Boolean.TRUE.equals(field(json, "mail"))
         || (text(json, "host").isEmpty() && !text(json, "text").isEmpty())) {
       return null;
     }
     Map<String, String> metadata = new TreeMap<>();
-    for (String field : List.of("group", "text", "ttl")) {
-      if (json.getValue(field) != null) {
-        metadata.put(field, String.valueOf(json.getValue(field)));
+    for (String name : List.of("group", "text", "ttl")) {
+      if (field(json, name) != null) {
+        metadata.put(name, String.valueOf(field(json, name)));
       }
     }
     return new Registration(
         Layout.SKYDNS,
-        List.of(hostAndPort(json)),
+        List.of(Fields.hostAndPort(json).address()),
         "",
         metadata,
-        atLeast(1, json.getValue("weight"), DEFAULT_WEIGHT),
-        Math.min(Character.MAX_VALUE, atLeast(1, json.getValue("priority"), SKYDNS_PRIORITY)),
+        atLeast(1, field(json, "weight"), DEFAULT_WEIGHT),
+        Math.min(Character.MAX_VALUE, atLeast(1, field(json, "priority"), SKYDNS_PRIORITY)),
         Status.UP);
   }
 
@@ -210,42 +178,5 @@ final class Decoders {
 
   private static String url(String scheme, String address) {
     return address.contains("://") ? address : scheme + "://" + address;
-  }
-
-  private static String hostAndPort(JsonObject json) throws MalformedException {
-    return new Endpoint("", required(json, "host"), atLeast(1, json.getValue("port"), 0)).address();
-  }
-
-  private static String text(JsonObject json, String field) {
-    return json.getValue(field) instanceof String text ? text : "";
-  }
-
-  private static String required(JsonObject json, String field) throws MalformedException {
-    String text = text(json, field);
-    if (text.isEmpty()) {
-      throw new MalformedException("the value has no \"" + field + "\"");
-    }
-    return text;
-  }
-
-  /** Returns the entries of an object, sorted. A value that is no string becomes its JSON. */
-  private static Map<String, String> strings(JsonObject json, String field) {
-    Map<String, String> strings = new TreeMap<>();
-    if (json.getValue(field) instanceof JsonObject entries) {
-      for (Map.Entry<String, Object> entry : entries) {
-        strings.put(entry.getKey(), entry.getValue() == null ? "" : entry.getValue().toString());
-      }
-    }
-    return strings;
-  }
-
-  /** Reads an integer from a number or a string. */
-  private static int atLeast(int min, @Nullable Object value, int otherwise) {
-    try {
-      int number = value == null ? otherwise : Integer.parseInt(value.toString());
-      return number >= min ? number : otherwise;
-    } catch (NumberFormatException e) {
-      return otherwise;
-    }
   }
 }

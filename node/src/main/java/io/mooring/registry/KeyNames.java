@@ -38,6 +38,17 @@ final class KeyNames {
     };
   }
 
+  /** Returns the prefix of a source's keys that may belong to a service. */
+  static String prefixOf(Source source, String service) {
+    return switch (source.layout()) {
+      case GO_ZERO, GRPC ->
+          source.prefix() + (service.equals(lastSegment(source.prefix())) ? "" : service + "/");
+      // A segment of the key may have dots itself, so the name does not tell where it is.
+      case SKYDNS -> source.prefix();
+      default -> source.prefix() + service + "/";
+    };
+  }
+
   private static String directory(String path) throws MalformedException {
     int slash = path.lastIndexOf('/');
     if (slash <= 0 || slash == path.length() - 1) {
@@ -71,9 +82,9 @@ final class KeyNames {
         : null;
   }
 
-  /** A key directly under the prefix is SkyDNS's configuration, and arpa has reverse records. */
+  /** SkyDNS keeps its configuration and the reverse records beside the instances. */
   private static @Nullable String domain(String path) throws MalformedException {
-    if (!path.contains("/") || path.startsWith("arpa/")) {
+    if (path.equals("config") || path.startsWith("arpa/in-addr/") || path.startsWith("arpa/ip6/")) {
       return null;
     }
     List<String> labels = new ArrayList<>(List.of(directory(path).split("/", -1)));

@@ -23,10 +23,16 @@ public record Source(Layout layout, String prefix) {
           CONTROL,
           new Source(Layout.KRATOS, "/microservices/"),
           new Source(Layout.GO_MICRO, "/micro/registry/"),
+          new Source(Layout.GO_MICRO, "/micro-registry/"),
           new Source(Layout.KITEX, "kitex/registry-etcd/"),
           new Source(Layout.HERTZ, "hertz/registry-etcd/"),
           new Source(Layout.DUBBO, "/dubbo/"),
           new Source(Layout.SKYDNS, "/skydns/"));
+
+  /** Returns the prefix of those of its keys that may belong to a service. */
+  public String prefixOf(String service) {
+    return KeyNames.prefixOf(this, service);
+  }
 
   /**
    * Returns whether instances are known by their address, and not by the end of their key. That of

@@ -52,19 +52,19 @@ public final class CatalogueService {
 
   private static final Access SOME_KEY = Access.reading(new KeyRange(new byte[1], null, true));
 
-  private final long memberId;
+  private final MemberInfo member;
   private final Consensus consensus;
   private final AccessControl access;
   private final LocalClient client;
   private final LeaseClient leases;
 
   CatalogueService(
-      long memberId,
+      MemberInfo member,
       Consensus consensus,
       AccessControl access,
       LocalClient client,
       LeaseClient leases) {
-    this.memberId = memberId;
+    this.member = member;
     this.consensus = consensus;
     this.access = access;
     this.client = client;
@@ -129,10 +129,29 @@ public final class CatalogueService {
     return new Reader(new Caller(reader.user(), auth.revision()), view);
   }
 
+  /** Returns the id of the cluster, which a restore changes. */
+  public long clusterId() {
+    return member.clusterId();
+  }
+
+  /**
+   * Returns whether the cluster has reached a revision, and waits until this member has, too. It
+   * never fails: if the leader does not answer in time, the revision counts as not reached.
+   */
+  public Future<Boolean> hasReached(CallContext context, long revision) {
+    if (revision <= consensus.view().revision()) {
+      return Future.succeededFuture(true);
+    }
+    return consensus
+        .linearizable(context.loop(), context.loop().nowNs() + LEADER_WAIT_NS)
+        .map(view -> revision <= view.revision())
+        .otherwise(false);
+  }
+
   /** Authenticates a caller, and checks that it may write a key. */
   public Future<Reader> writer(CallContext context, String key) {
     View view = consensus.view();
-    if (view.members().isLearner(memberId)) {
+    if (view.members().isLearner(member.memberId())) {
       return Future.failedFuture(EtcdError.LEARNER_UNSUPPORTED.exception());
     }
     Access writing = Access.writing(KeyRange.of(ByteString.copyFromUtf8(key), ByteString.EMPTY));

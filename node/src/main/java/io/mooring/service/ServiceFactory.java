@@ -206,7 +206,7 @@ public final class ServiceFactory {
   /** Creates what the catalogue's API needs on the loop of a hub. */
   public CatalogueService catalogueService(WatchHub hub, Services services) {
     return new CatalogueService(
-        member.memberId(),
+        member,
         consensus,
         services.access(),
         localClient(hub, services),

@@ -147,6 +147,76 @@ class DecodersTest {
     assertThat(decoded("/services/shop/x", application.formatted(false))).contains(" DOWN ");
   }
 
+  /** Dubbo 2.7 writes the settings that a provider inherits with the prefix "default.". */
+  @Test
+  void dubboReadsSettingsAsItsUrlDoes() {
+    String key = "/dubbo/Pay/providers/dubbo%3A%2F%2Fh%3A1%2FPay%3F";
+    assertThat(decoded(key + "default.version%3D2%26default.weight%3D7", "")).contains("v=2 w=7");
+    assertThat(decoded(key + "weight%3D-1%26default.weight%3D7", "")).contains("w=0");
+    assertThat(decoded(key + "enabled%3DFALSE", "")).contains(" DOWN ");
+  }
+
+  /** The fields are those of DefaultServiceInstance in dubbo-go 3.3, and in 1.5.8. */
+  @Test
+  void dubboGo() {
+    assertThat(
+            decoded(
+                "/services/shop/10.0.0.5:20000",
+                "{'ID':'10.0.0.5:20000','ServiceName':'shop','Host':'10.0.0.5','Port':20000,"
+                    + "'Weight':30,'Enable':true,'Healthy':true,'Metadata':{'a':'b'},"
+                    + "'ServiceMetadata':null,'Address':'','GroupName':'','Tag':''}\n"))
+        .isEqualTo(
+            "dubbo shop 10.0.0.5:20000 UP 10.0.0.5:20000 [10.0.0.5:20000] v= w=30 p=0 {a=b}");
+    assertThat(
+            decoded(
+                "/services/shop/h:1",
+                "{'Id':'h:1','ServiceName':'shop','Host':'h','Port':1,'Enable':false,"
+                    + "'Healthy':true,'Metadata':null,'GroupName':''}"))
+        .isEqualTo("dubbo shop h:1 DOWN h:1 [h:1] v= w=100 p=0 {}");
+  }
+
+  @Test
+  void aDubboApplicationHasAnEndpointForEachProtocol() {
+    String ports = "[{`port`:50051,`protocol`:`tri`},7,{`port`:20880,`protocol`:`dubbo`}]";
+    String value = "{'serviceName':'a','host':'h','port':%d,'metadata':{'dubbo.endpoints':'%s'}}";
+    String listed = ports.replace("`", "\\'");
+    assertThat(decoded("/services/a/x", value.formatted(20880, listed)))
+        .contains(" h:20880 [dubbo://h:20880, tri://h:50051] ");
+    assertThat(decoded("/services/a/x", value.formatted(1, listed)))
+        .contains(" h:1 [h:1, tri://h:50051, dubbo://h:20880] ");
+    assertThat(decoded("/services/a/x", value.formatted(1, "[{"))).contains(" h:1 [h:1] ");
+  }
+
+  @Test
+  void goMicroBeforeThePortMovedIntoTheAddress() {
+    assertThat(
+            decoded(
+                "/micro-registry/greeter/g-1",
+                "{'name':'greeter','nodes':[{'id':'g-1','address':'10.0.0.2','port':4100}]}"))
+        .isEqualTo("go-micro greeter g-1 UP 10.0.0.2:4100 [10.0.0.2:4100] v= w=100 p=0 {}");
+  }
+
+  @Test
+  void theNamesOfFieldsMatchInAnyCaseAsInGo() {
+    assertThat(decoded("/skydns/local/db/x", "{'Host':'h','PORT':1}")).contains(" h:1 ");
+    assertThat(decoded("foo/x", "{'addr':'h:1','metadata':{'a':'b'}}")).endsWith("{a=b}");
+    assertThat(decoded("/services/a/x", "{'Endpoints':['grpc://h:1']}")).startsWith("kratos a");
+    assertThat(decoded("kitex/registry-etcd/a/x", "{'Address':'h:1','Weight':3}")).contains("w=3");
+    assertThat(decoded("/micro/registry/a/x", "{'Nodes':[{'Address':'h:1'}]}")).contains(" h:1 ");
+  }
+
+  @Test
+  void theMainEndpointIsTheFirstWithAHost() {
+    assertThat(decoded("/microservices/a/x", "{'endpoints':['unix:///run/a','grpc://h:1']}"))
+        .contains(" h:1 [grpc://h:1, unix:///run/a] ");
+  }
+
+  @Test
+  void skyDnsIgnoresOnlyItsConfigurationAndReverseRecords() {
+    assertThat(decoded("/skydns/arpa/home/nas/x", "{'host':'h'}")).contains(" nas.home.arpa x ");
+    assertThat(skipped("/skydns/db", "{'host':'h'}")).contains("NAME/ID");
+  }
+
   @Test
   void skyDns() {
     assertThat(decoded("/skydns/local/db/x1", "{'host':'::1','port':5432,'priority':20,'ttl':60}"))

@@ -28,7 +28,8 @@ final class Arguments {
   private Arguments(Map<String, List<String>> values, List<String> known) {
     for (String name : values.keySet()) {
       if (!known.contains(name)) {
-        throw invalid("\"" + name + "\" is none of " + String.join(", ", known));
+        String all = String.join(", ", known);
+        throw invalid("\"" + name + (all.isEmpty() ? "\" is unknown" : "\" is none of " + all));
       }
     }
     this.values = values;
@@ -92,6 +93,14 @@ final class Arguments {
       throw invalid("\"" + name + "\" must be true or false");
     }
     return "true".equals(value);
+  }
+
+  long hexadecimal(String name, long absent) {
+    String value = optional(name);
+    if (value != null && !value.matches("\\p{XDigit}{1,16}")) {
+      throw invalid("\"" + name + "\" must be up to 16 hexadecimal digits");
+    }
+    return value == null ? absent : Long.parseUnsignedLong(value, 16);
   }
 
   long number(String name, long min, long max, long absent) {

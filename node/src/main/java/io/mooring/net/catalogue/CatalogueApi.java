@@ -16,6 +16,7 @@ import io.mooring.registry.Control;
 import io.mooring.registry.Instance;
 import io.mooring.registry.Selection;
 import io.mooring.registry.Service;
+import io.mooring.registry.Source;
 import io.mooring.service.CallContext;
 import io.mooring.service.CatalogueService;
 import io.mooring.service.CatalogueService.Reader;
@@ -87,7 +88,7 @@ public final class CatalogueApi {
   // Lists.
 
   Future<Buffer> list(CallContext context, Arguments arguments, Function<Lists, JsonObject> list) {
-    return lists(context, arguments).compose(lists -> offLoop(() -> list.apply(lists).toBuffer()));
+    return lists(context, arguments).compose(lists -> offLoop(() -> encode(list.apply(lists))));
   }
 
   private Future<Lists> lists(CallContext context, Arguments arguments) {
@@ -95,6 +96,10 @@ public final class CatalogueApi {
     return catalogue
         .current(loop)
         .compose(view -> service.reader(context).map(reader -> new Lists(reader, view, arguments)));
+  }
+
+  private Buffer encode(JsonObject list) {
+    return CatalogueJson.withCluster(list, service.clusterId()).toBuffer();
   }
 
   private <T> Future<T> offLoop(Supplier<T> work) {
@@ -121,7 +126,7 @@ public final class CatalogueApi {
         .compose(
             page ->
                 remainingNs(context, page, held != null, ttl)
-                    .compose(times -> offLoop(() -> lists.toJson(page, times).toBuffer())));
+                    .compose(times -> offLoop(() -> encode(lists.toJson(page, times)))));
   }
 
   private Future<Map<Long, Long>> remainingNs(
@@ -136,29 +141,45 @@ public final class CatalogueApi {
         : service.remainingNs(context, leases);
   }
 
+  Future<Buffer> prefixes(CallContext context) {
+    List<String> added =
+        catalogue.sources().stream()
+            .filter(source -> !Source.DEFAULTS.contains(source))
+            .map(source -> source.layout().text() + "=" + source.prefix())
+            .toList();
+    return service.reader(context).map(user -> JsonObject.of("prefixes", added).toBuffer());
+  }
+
   // Streams.
 
   /** Completes when the stream has begun. */
   Future<Void> watch(CallContext context, Arguments arguments, RoutingContext routing) {
-    return catalogue
-        .current(loop)
+    return service
+        .reader(context)
+        .map(
+            reader ->
+                new ChangeStream(loop, catalogue, service, reader, arguments, routing.response()))
+        .compose(stream -> open(context, stream, routing));
+  }
+
+  private Future<Void> open(CallContext context, ChangeStream stream, RoutingContext routing) {
+    return stream
+        .continuesHistory(context)
         .compose(
-            view ->
-                service
-                    .reader(context)
+            continues ->
+                catalogue
+                    .current(loop)
                     .compose(
-                        reader -> {
+                        view -> {
                           if (!context.isAbandoned()) {
-                            open(view, reader, arguments, routing);
+                            admit(stream, routing);
+                            stream.start(view, continues);
                           }
                           return Future.succeededFuture();
                         }));
   }
 
-  private void open(
-      CatalogueView view, Reader reader, Arguments arguments, RoutingContext routing) {
-    ChangeStream stream =
-        new ChangeStream(loop, catalogue, service, reader, arguments, routing.response());
+  private void admit(ChangeStream stream, RoutingContext routing) {
     if (stopping) {
       throw EtcdError.STOPPED.exception();
     }
@@ -179,7 +200,6 @@ public final class CatalogueApi {
             shared.streams().decrementAndGet();
           }
         });
-    stream.start(view);
   }
 
   /** An open response would delay the stop by seconds. */

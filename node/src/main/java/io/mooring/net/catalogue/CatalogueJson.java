@@ -45,6 +45,11 @@ final class CatalogueJson {
     return new JsonObject().put("revision", view.revision()).put("incomplete", view.incomplete());
   }
 
+  /** Adds the id of the cluster to whose history the revision of an answer belongs. */
+  static JsonObject withCluster(JsonObject answer, long clusterId) {
+    return answer.put("cluster", Long.toHexString(clusterId));
+  }
+
   static JsonObject service(String name, Tally tally) {
     return new JsonObject()
         .put("name", name)

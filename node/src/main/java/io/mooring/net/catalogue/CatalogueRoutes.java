@@ -39,9 +39,10 @@ public final class CatalogueRoutes {
     SERVICES("GET", "services", "search meta limit page"),
     INSTANCES("GET", "instances", "service id search status meta held ttl limit page"),
     CHANGES("GET", "changes", "service meta limit"),
-    WATCH("GET", "watch", "service meta revision"),
+    WATCH("GET", "watch", "service meta revision cluster"),
     CONTROLS("GET", "controls", "service orphaned limit page"),
     SKIPPED("GET", "skipped", "limit page"),
+    PREFIXES("GET", "prefixes", ""),
     DRAIN("POST", "drain", "service id reason by"),
     UNDRAIN("POST", "undrain", "service id"),
     DELETE_CONTROL("DELETE", "controls", "service id");
@@ -171,6 +172,7 @@ public final class CatalogueRoutes {
       case WATCH -> api.watch(context, arguments, routing);
       case CONTROLS -> answer(routing, api.list(context, arguments, Lists::controls));
       case SKIPPED -> answer(routing, api.list(context, arguments, Lists::skipped));
+      case PREFIXES -> answer(routing, api.prefixes(context));
       case DRAIN -> answer(routing, api.drain(context, arguments));
       case UNDRAIN -> answer(routing, api.undrain(context, arguments));
       case DELETE_CONTROL -> answer(routing, api.deleteControl(context, arguments));

@@ -8,8 +8,10 @@ import io.mooring.registry.CatalogueView;
 import io.mooring.registry.Change;
 import io.mooring.registry.History;
 import io.mooring.registry.Selection;
+import io.mooring.service.CallContext;
 import io.mooring.service.CatalogueService;
 import io.mooring.service.CatalogueService.Reader;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
@@ -37,11 +39,12 @@ final class ChangeStream {
   private final Arguments arguments;
   private final @Nullable String service;
   private final long wantedAfter;
+  private final long wantedCluster;
 
   private Reader reader;
   private long nextChange;
 
-  /** The client has these changes from a member that was ahead of this one. */
+  /** The client is at this revision, although the catalogue has had no change since its own. */
   private long knownUpTo;
 
   private boolean progressDue;
@@ -65,10 +68,21 @@ final class ChangeStream {
     this.response = response;
     this.service = arguments.optional("service");
     this.wantedAfter = arguments.number("revision", 0, Long.MAX_VALUE, -1);
+    this.wantedCluster = arguments.hexadecimal("cluster", access.clusterId());
     var unused = Lists.selection(reader, arguments);
   }
 
-  void start(CatalogueView view) {
+  /**
+   * Returns whether the client's revision belongs to the history of this store, as far as that can
+   * be known. A restore makes another cluster; a forced new cluster may lack the newest revisions.
+   */
+  Future<Boolean> continuesHistory(CallContext context) {
+    return wantedCluster == access.clusterId()
+        ? access.hasReached(context, wantedAfter)
+        : Future.succeededFuture(false);
+  }
+
+  void start(CatalogueView view, boolean continuesHistory) {
     response
         .setChunked(true)
         .putHeader(HttpHeaders.CONTENT_TYPE, "application/x-ndjson")
@@ -77,8 +91,9 @@ final class ChangeStream {
     History history = view.history();
     long after = wantedAfter < 0 ? view.revision() : wantedAfter;
     Buffer lines = Buffer.buffer();
-    append(lines, mark("progress", view).put("revision", after));
-    if (after < history.completeAfter()) {
+    JsonObject first = mark("progress", view).put("revision", after);
+    append(lines, CatalogueJson.withCluster(first, wantedCluster));
+    if (!continuesHistory || after < history.completeAfter()) {
       append(lines, mark("reset", view));
       nextChange = history.end();
     } else {
@@ -173,8 +188,9 @@ final class ChangeStream {
     }
   }
 
-  private static JsonObject mark(String type, CatalogueView view) {
-    return new JsonObject().put("type", type).mergeIn(CatalogueJson.header(view));
+  private JsonObject mark(String type, CatalogueView view) {
+    JsonObject line = new JsonObject().put("type", type).mergeIn(CatalogueJson.header(view));
+    return CatalogueJson.withCluster(line, access.clusterId());
   }
 
   private static void append(Buffer lines, JsonObject json) {

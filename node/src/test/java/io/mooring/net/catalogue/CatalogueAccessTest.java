@@ -41,6 +41,7 @@ class CatalogueAccessTest {
           new Row(Route.WATCH, "", "", ANY_USER),
           new Row(Route.CONTROLS, "", "", ANY_USER),
           new Row(Route.SKIPPED, "", "", ANY_USER),
+          new Row(Route.PREFIXES, "", "", ANY_USER),
           new Row(Route.DRAIN, "", PAY, ANN),
           new Row(Route.DRAIN, "", "{'service':'secret','id':'s'}", ROOT),
           new Row(Route.UNDRAIN, "", "{'service':'pay','id':'p'}", ANN),

@@ -128,6 +128,31 @@ class CatalogueApiTest {
   }
 
   @Test
+  void aStreamIsResetAfterARevisionThatTheClusterHasNotReached() {
+    long lost = api.get("instances").getLong("revision") + 1_000;
+    try (Lines lines = api.watch("service=restored&revision=" + lost)) {
+      assertThat(lines.next().getLong("revision")).isEqualTo(lost);
+      api.register("restored", "new", "east", 0);
+      assertThat(lines.nextChange()).isEqualTo("reset");
+      assertThat(lines.nextChange()).isEqualTo("arrived new");
+    }
+  }
+
+  @Test
+  void aStreamIsResetAfterARevisionOfAnotherCluster() {
+    JsonObject list = api.get("services");
+    api.register("moved", "new", "east", 0);
+    String resume = "service=moved&revision=" + list.getLong("revision") + "&cluster=";
+    try (Lines same = api.watch(resume + list.getString("cluster"));
+        Lines other = api.watch(resume + "1f")) {
+      assertThat(same.next().getString("cluster")).isNotNull().isEqualTo(list.getString("cluster"));
+      assertThat(same.nextChange()).isEqualTo("arrived new");
+      assertThat(other.nextChange()).isEqualTo("reset");
+    }
+    assertThat(api.outcome("GET watch?cluster=null", "")).startsWith("400").contains("cluster");
+  }
+
+  @Test
   @Tag("long")
   void theJavaClientObeysADrain() {
     String target = "{'service':'own','id':'10.0.0.7:9000'";
