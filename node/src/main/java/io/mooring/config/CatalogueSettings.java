@@ -7,6 +7,7 @@ import io.mooring.registry.Layout;
 import io.mooring.registry.Source;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -29,17 +30,24 @@ public record CatalogueSettings(boolean enabled, List<Source> sources, long maxB
     if (maxBytes > 0 && maxBytes < MIN_BYTES) {
       throw limit.refuse("must be at least 64KiB, or 0 for 1/8 of the heap");
     }
+    Setting prefixes = settings.get("catalogue-prefixes");
     return new CatalogueSettings(
-        settings.get("catalogue").isTrue(), sources(settings.get("catalogue-prefixes")), maxBytes);
+        settings.get("catalogue").isTrue(), sources(prefixes.list(), prefixes::refuse), maxBytes);
   }
 
-  private static List<Source> sources(Setting setting) {
+  /**
+   * Returns the default sources, and those of entries {@code LAYOUT=PREFIX}.
+   *
+   * @param refuse makes the exception for a rule that an entry breaks
+   */
+  public static List<Source> sources(
+      List<String> entries, Function<String, RuntimeException> refuse) {
     List<Source> sources = new ArrayList<>(Source.DEFAULTS);
-    for (String entry : setting.list()) {
-      Source added = source(setting, entry);
+    for (String entry : entries) {
+      Source added = source(entry, refuse);
       for (Source other : sources) {
         if (other.prefix().equals(added.prefix()) && other.layout() != added.layout()) {
-          throw setting.refuse(added.prefix() + " already has the layout " + other.layout().text());
+          throw refuse.apply(added.prefix() + " already has the layout " + other.layout().text());
         }
       }
       if (!sources.contains(added)) {
@@ -49,24 +57,24 @@ public record CatalogueSettings(boolean enabled, List<Source> sources, long maxB
     return List.copyOf(sources);
   }
 
-  private static Source source(Setting setting, String entry) {
+  private static Source source(String entry, Function<String, RuntimeException> refuse) {
     String[] parts = entry.split("=", 2);
     if (parts.length < 2) {
-      throw setting.refuse("each entry must be LAYOUT=PREFIX, such as go-zero=user.rpc");
+      throw refuse.apply("each entry must be LAYOUT=PREFIX, such as go-zero=user.rpc");
     }
     Layout layout = Layout.named(parts[0]);
     if (layout == null || layout == Layout.MOORING) {
-      throw setting.refuse(
+      throw refuse.apply(
           "a layout must be one of "
               + String.join(", ", LAYOUTS)
               + Nearest.hint(parts[0], LAYOUTS, ""));
     }
     String prefix = parts[1].endsWith("/") ? parts[1] : parts[1] + "/";
     if (prefix.equals("/") || prefix.endsWith("//")) {
-      throw setting.refuse("a prefix must end with a name, such as /rpc or user.rpc");
+      throw refuse.apply("a prefix must end with a name, such as /rpc or user.rpc");
     }
     if (prefix.startsWith(RegistryKeys.RESERVED)) {
-      throw setting.refuse(RegistryKeys.RESERVED + " is reserved for the Java client's registry");
+      throw refuse.apply(RegistryKeys.RESERVED + " is reserved for the Java client's registry");
     }
     return new Source(layout, prefix);
   }

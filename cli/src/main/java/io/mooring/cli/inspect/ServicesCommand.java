@@ -5,15 +5,22 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
 import io.mooring.cli.command.UsageException;
-import io.mooring.client.Registry;
-import io.mooring.client.ServiceInstance;
+import io.mooring.config.CatalogueSettings;
 import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.registry.CatalogueView;
+import io.mooring.registry.Instance;
+import io.mooring.registry.Service;
+import io.mooring.registry.Source;
 import io.vertx.core.json.JsonObject;
-import java.net.URI;
+import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The command {@code mooring services}. */
@@ -22,68 +29,115 @@ import picocli.CommandLine.Parameters;
     description = {
       "Lists the instances in the service registry.",
       "",
-      "Only those with the status UP get traffic. The exit code is 3 if NAME has no instance."
+      "They are those of the console, of any framework. A key that does not decode is named on"
+          + " standard error. Only instances with the status UP get traffic. The exit code is 3 if"
+          + " NAME has no instance."
     })
 public final class ServicesCommand extends ClientCommand {
 
   @Parameters(arity = "0..1", paramLabel = "NAME", description = "one service [all]")
   private @Nullable String name;
 
+  @Option(
+      names = "--catalogue-prefixes",
+      order = 10,
+      paramLabel = "LIST",
+      description = "further LAYOUT=PREFIX, such as go-zero=user.rpc [those of the member]")
+  private @Nullable String prefixes;
+
+  /** An instance with the name of its service. */
+  private record Row(String service, Instance instance) {}
+
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    List<ServiceInstance> instances = read(cluster);
-    if (instances.isEmpty()) {
+    if (name != null && (name.isEmpty() || name.chars().anyMatch(Character::isISOControl))) {
+      throw UsageException.invalid("services: a name must not be empty or have control characters");
+    }
+    Optional<List<String>> added =
+        prefixes == null
+            ? MemberPrefixes.ask(cluster)
+            : Optional.of(Stream.of(prefixes.split(",", -1)).filter(it -> !it.isEmpty()).toList());
+    RemoteCatalogue catalogue =
+        RemoteCatalogue.read(cluster, sources(added.orElse(List.of())), name);
+    if (added.isEmpty()) {
+      invocation
+          .err()
+          .println(
+              "mooring: only the default prefixes are read, since the server does not tell its"
+                  + " own; see --catalogue-prefixes");
+    }
+    warn(catalogue, invocation.err());
+    List<Row> rows = rows(catalogue.view());
+    if (rows.isEmpty()) {
       String none =
           name == null ? "no service is registered" : "no such service: " + SafeText.of(name);
       invocation.err().println("mooring: " + none);
       return name == null ? 0 : NOT_FOUND;
     }
     if (json()) {
-      instances.forEach(instance -> invocation.out().println(SafeText.json(object(instance))));
+      rows.forEach(row -> invocation.out().println(SafeText.json(object(row))));
     } else {
       Table table = new Table("SERVICE", "ID", "STATUS", "ENDPOINTS", "VERSION", "ZONE", "WEIGHT");
-      instances.forEach(instance -> table.add(row(instance)));
+      rows.forEach(row -> table.add(cells(row)));
       invocation.out().print(table);
     }
     return 0;
   }
 
-  private List<ServiceInstance> read(RemoteCluster cluster) {
-    Registry registry = cluster.client().registry();
-    List<ServiceInstance> instances = new ArrayList<>();
-    for (String service : name == null ? cluster.await(registry.services()) : List.of(name)) {
-      try {
-        instances.addAll(cluster.await(registry.instances(service)));
-      } catch (IllegalArgumentException e) {
-        throw UsageException.invalid("services: " + e.getMessage());
-      }
-    }
-    return instances;
+  private static List<Source> sources(List<String> entries) {
+    return CatalogueSettings.sources(
+        entries,
+        rule -> UsageException.invalid("catalogue-prefixes", String.join(",", entries), rule));
   }
 
-  private static List<String> row(ServiceInstance instance) {
+  private static void warn(RemoteCatalogue catalogue, PrintStream err) {
+    for (var skipped = catalogue.view().skipped().cursor(); skipped.next(); ) {
+      err.println(
+          "mooring: skipped " + SafeText.of(skipped.key()) + ": " + skipped.value().reason());
+    }
+    if (!catalogue.denied().isEmpty()) {
+      err.println(
+          "mooring: instances or drains may be missing, since the user may not read "
+              + SafeText.of(String.join(", ", catalogue.denied())));
+    }
+  }
+
+  private List<Row> rows(CatalogueView view) {
+    List<Row> rows = new ArrayList<>();
+    for (var services = view.services().cursor(); services.next(); ) {
+      Service service = services.value();
+      if (name == null || name.equals(service.name())) {
+        for (var instances = service.instances().cursor(); instances.next(); ) {
+          rows.add(new Row(service.name(), instances.value()));
+        }
+      }
+    }
+    rows.sort(Comparator.comparing(Row::service).thenComparing(row -> row.instance.id()));
+    return rows;
+  }
+
+  private static List<String> cells(Row row) {
+    Instance instance = row.instance;
     return List.of(
-        instance.name(),
+        row.service,
         instance.id(),
         instance.status().name(),
-        String.join(",", endpoints(instance)),
+        String.join(",", instance.urls()),
         instance.version(),
-        instance.zone().orElse(""),
+        instance.metadata().getOrDefault("zone", ""),
         Integer.toString(instance.weight()));
   }
 
-  private static JsonObject object(ServiceInstance instance) {
+  private static JsonObject object(Row row) {
+    Instance instance = row.instance;
     return new JsonObject()
-        .put("name", instance.name())
+        .put("name", row.service)
         .put("id", instance.id())
         .put("status", instance.status().name())
-        .put("endpoints", endpoints(instance))
+        .put("endpoints", instance.urls())
         .put("version", instance.version())
         .put("weight", instance.weight())
-        .put("metadata", instance.metadata());
-  }
-
-  private static List<String> endpoints(ServiceInstance instance) {
-    return instance.endpoints().stream().map(URI::toString).toList();
+        .put("metadata", instance.metadata())
+        .put("framework", instance.layout().text());
   }
 }

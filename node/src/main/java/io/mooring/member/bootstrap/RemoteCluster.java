@@ -2,6 +2,7 @@ package io.mooring.member.bootstrap;
 
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.Code;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.ClientBuilder;
@@ -39,6 +40,7 @@ public final class RemoteCluster implements AutoCloseable {
 
   private final List<Endpoint> endpoints;
   private final @Nullable ClientTls tls;
+  private final @Nullable AuthenticateRequest login;
   private final MooringClient client;
 
   /** The cluster did not answer, or could not do now what it was asked for. It may later. */
@@ -82,6 +84,13 @@ public final class RemoteCluster implements AutoCloseable {
     }
     logIn(builder, options.get("user"), options.get("password"));
     Settings settings = Internals.settings(builder);
+    login =
+        settings.user == null
+            ? null
+            : AuthenticateRequest.newBuilder()
+                .setName(settings.user)
+                .setPassword(settings.password)
+                .build();
     settings.failFast = true;
     settings.shuffleEndpoints = false;
     client = builder.build();
@@ -127,6 +136,16 @@ public final class RemoteCluster implements AutoCloseable {
   /** The client's transport, for what only etcd's own messages can say. */
   public Transport transport() {
     return Internals.transport(client);
+  }
+
+  /** The TLS of the connections; null without. */
+  public @Nullable ClientTls tls() {
+    return tls;
+  }
+
+  /** The request for a token of the given user, for calls over HTTP; null without a user. */
+  public @Nullable AuthenticateRequest login() {
+    return login;
   }
 
   /** The URLs of the given endpoints. */

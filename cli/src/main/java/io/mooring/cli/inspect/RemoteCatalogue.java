@@ -1,0 +1,72 @@
+package io.mooring.cli.inspect;
+
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
+import io.mooring.client.Get;
+import io.mooring.client.GetResult;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringException;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.registry.CatalogueIndex;
+import io.mooring.registry.CatalogueView;
+import io.mooring.registry.Source;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The catalogue of a cluster, built from its keys by the code with which a member builds its own.
+ * So it is the same, and the cluster needs none: it may be etcd.
+ *
+ * @param denied the prefixes that the user may not read
+ */
+record RemoteCatalogue(CatalogueView view, List<String> denied) {
+
+  private static final int PAGE_KEYS = 10_000;
+
+  /**
+   * Reads all sources at one revision, so that an instance that moves between two is seen once.
+   *
+   * @param service null for all; the view may have others beside it
+   * @throws MooringException also if the user may read none of the prefixes
+   */
+  static RemoteCatalogue read(
+      RemoteCluster cluster, List<Source> sources, @Nullable String service) {
+    CatalogueIndex index = new CatalogueIndex(sources, Long.MAX_VALUE);
+    List<String> denied = new ArrayList<>();
+    long revision = 0;
+    for (Source source : sources) {
+      String prefix = service == null ? source.prefix() : source.prefixOf(service);
+      try {
+        revision = read(cluster.client().blocking(), KeyRange.prefix(prefix), revision, index);
+      } catch (MooringException e) {
+        denied.add(prefix);
+        if (e.reason() != MooringException.Reason.PERMISSION_DENIED
+            || denied.size() == sources.size()) {
+          throw e;
+        }
+      }
+    }
+    return new RemoteCatalogue(index.publish(revision), denied);
+  }
+
+  /** Reads at a revision, or for 0 at the newest one, which it returns. */
+  private static long read(
+      BlockingClient store, KeyRange range, long revision, CatalogueIndex index) {
+    Get get = Get.of(range).limit(PAGE_KEYS);
+    GetResult page = store.execute(revision == 0 ? get : get.atRevision(revision));
+    long readAt = revision == 0 ? page.revision() : revision;
+    while (true) {
+      for (KeyValue found : page.keyValues()) {
+        index.put(found.key().toArray(), found.value().toArray(), found.lease(), readAt);
+      }
+      if (!page.hasMore()) {
+        return readAt;
+      }
+      Bytes last = page.keyValues().get(page.keyValues().size() - 1).key();
+      KeyRange rest = KeyRange.between(last.concat(Bytes.of(new byte[1])), range.end());
+      page = store.execute(Get.of(rest).limit(PAGE_KEYS).atRevision(readAt));
+    }
+  }
+}

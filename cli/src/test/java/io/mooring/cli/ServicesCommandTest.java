@@ -1,0 +1,128 @@
+package io.mooring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.base.StartException;
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.TestNode;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The command, the catalogue and the Java client agree on what an instance is. */
+class ServicesCommandTest {
+
+  @TempDir Path directory;
+  private TestNode node;
+  private CatalogueClient api;
+  private Terminal terminal;
+
+  private void start(String... flags) {
+    node = TestNode.start(directory, "memory", flags);
+    api = new CatalogueClient(node.clientPort());
+    terminal = new Terminal().environment(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + api.port()));
+  }
+
+  @AfterEach
+  void stop() {
+    node.close();
+  }
+
+  private List<Object> listed(String line, String field) {
+    return terminal
+        .output(line + " -w json")
+        .lines()
+        .map(row -> new JsonObject(row).getValue(field))
+        .toList();
+  }
+
+  @Test
+  void itListsWhatTheCatalogueListsAndNamesWhatThatSkips() {
+    start("--catalogue-prefixes=go-zero=user.rpc");
+    api.register("cart", "a", "east", 0);
+    api.register("cart", "b", "east", 0);
+    api.put("user.rpc/7", "10.0.0.2:80", 0);
+    api.put("/skydns/local/db/x", "{'host':'db_1'}", 0);
+    api.put("/microservices/cart/\u001b", "junk", 0);
+    api.call("POST drain", "{'service':'cart','id':'b'}");
+
+    assertThat(listed("services", "name")).containsExactly("cart", "cart", "db.local", "user.rpc");
+    assertThat(terminal.err()).contains("cart/\\x1b", "control character").hasLineCount(1);
+    for (String field : List.of("id", "status", "endpoints", "weight", "metadata", "framework")) {
+      assertThat(listed("services", field)).isEqualTo(api.each("instances", field));
+    }
+    assertThat(listed("services cart", "status")).containsExactly("UP", "DRAINED");
+    String warnings = terminal.err();
+    assertThat(listed("services db.local", "id")).containsExactly("x");
+    assertThat(listed("services user.rpc", "id")).containsExactly("10.0.0.2:80");
+    assertThat(terminal.err()).as("the junk is of another service").isEqualTo(warnings);
+    assertThat(terminal.run("services local")).isEqualTo(3);
+  }
+
+  @Test
+  void itNeedsNoCatalogueAndTakesFurtherPrefixes() {
+    start("--catalogue=false");
+    api.put("/rpc/order/7", "10.0.0.2:80", 0);
+    assertThat(listed("services", "name")).isEmpty();
+    assertThat(terminal.err()).isEqualTo("mooring: no service is registered\n");
+    assertThat(listed("services --catalogue-prefixes go-zero=/rpc", "name"))
+        .containsExactly("order");
+    assertThatThrownBy(() -> terminal.run("services --catalogue-prefixes /rpc"))
+        .hasMessageContainingAll("catalogue-prefixes", "LAYOUT=PREFIX");
+  }
+
+  @Test
+  void aUserSeesWhatItMayReadAndIsToldWhatItMayNot() {
+    start("--bcrypt-cost=4", "--catalogue-prefixes=go-zero=/rpc");
+    api.put("/services/pay/a", "{'Addr':'h:1'}", 0);
+    api.register("pay", "b", "east", 0);
+    String range = "{'name':'pay','perm':{'permType':'READ','key':'%s','range_end':'%s'}}";
+    for (String name : List.of("root", "pay")) {
+      api.rpc("auth/role/add", "{'name':'%s'}".formatted(name));
+      api.rpc("auth/user/add", "{'name':'%s','password':'x'}".formatted(name));
+      api.rpc("auth/user/grant", "{'user':'%1$s','role':'%1$s'}".formatted(name));
+    }
+    api.rpc(
+        "auth/role/grant",
+        range.formatted(
+            CatalogueClient.base64("/services/pay/"), CatalogueClient.base64("/services/pay0")));
+    api.rpc("auth/enable", "{}");
+
+    assertThat(listed("services pay --user pay:x", "id")).containsExactly("a");
+    assertThat(terminal.err()).contains("may not read", "/rpc/pay/").hasLineCount(1);
+    assertThatThrownBy(() -> terminal.run("services cart --user pay:x"))
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void theJavaClientFindsTheSameInstancesInItsDirectory() {
+    start();
+    List<String> values =
+        List.of(
+            "{'endpoints':['grpc://shop_app_1:9000']}",
+            "{'endpoints':['grpc://h:9000','https://api.example.test']}",
+            "{'endpoints':['https://api.example.test/v1']}",
+            "{'endpoints':['unix:///run/a','grpc://[::1]:9000']}",
+            "{'Endpoints':['grpc://h:1']}",
+            "{'addr':'h:2'}",
+            "{'Addr':'http://h:3'}",
+            "{'endpoints':['unix:///run/a']}");
+    for (int i = 0; i < values.size(); i++) {
+      api.put("/services/pay/" + i, values.get(i), 0);
+    }
+    try (MooringClient client = MooringClient.connect("127.0.0.1:" + api.port())) {
+      List<ServiceInstance> found = client.registry().instances("pay").join();
+      assertThat(found).hasSize(values.size() - 1);
+      assertThat(found).<Object>map(ServiceInstance::host).isEqualTo(api.each("instances", "host"));
+      assertThat(found).<Object>map(ServiceInstance::port).isEqualTo(api.each("instances", "port"));
+    }
+  }
+}
