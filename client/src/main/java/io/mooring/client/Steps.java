@@ -31,7 +31,7 @@ final class Steps {
     this.mailbox = transport.newMailbox();
   }
 
-  /** Whether a call that may be repeated should be. */
+  /** Whether a call that may be repeated should be: it was unanswered, or the client was busy. */
   static boolean isTransient(MooringException error) {
     return error.reason() == Reason.UNAVAILABLE
         || error.reason() == Reason.OUTCOME_UNKNOWN
