@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The blocking form of a {@link MooringClient}, whose methods describe the calls. It holds no
@@ -117,11 +118,18 @@ public final class BlockingClient {
         new Iterator<>() {
           private Iterator<io.mooring.api.mvccpb.KeyValue> page = Collections.emptyIterator();
 
+          /** Outlasts an interrupt, since the pager advances whether or not anyone waits. */
+          private @Nullable CompletableFuture<List<io.mooring.api.mvccpb.KeyValue>> reading;
+
           @Override
           public boolean hasNext() {
-            while (!page.hasNext() && pager.hasNext()) {
+            while (!page.hasNext() && (reading != null || pager.hasNext())) {
               Loop.checkMayBlock();
-              page = await(pager.next()).iterator();
+              if (reading == null || reading.isCompletedExceptionally()) {
+                reading = pager.next();
+              }
+              page = await(reading).iterator();
+              reading = null;
             }
             return page.hasNext();
           }
@@ -141,7 +149,8 @@ public final class BlockingClient {
 
   /** Reads the {@linkplain MooringClient#history versions of a key}, newest first. */
   public List<KeyValue> history(Bytes key, int limit) {
-    return await(client.history(key, limit));
+    Loop.checkMayBlock();
+    return awaitOrWithdraw(client.history(key, limit));
   }
 
   /**

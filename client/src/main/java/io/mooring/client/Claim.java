@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The queue is etcd's: each claim is a key below {@code name/}, ordered by create revision. A
  * claim is granted once fewer keys than there are permits are older than its own. Keys only ever
- * join behind it, so that stays true for as long as its key exists.
+ * join after it, so that stays true for as long as its key exists.
  *
  * <ol>
  *   <li><b>Join.</b> One transaction creates the key unless it exists, and reads the keys just
@@ -28,6 +28,19 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Hold.</b> The session and a watch of the own key tell when the claim is lost.
  *   <li><b>Leave.</b> The key is deleted, however the claim ends.
  * </ol>
+ *
+ * <pre>
+ *   PREPARING     has a session, or its backoff has passed     JOINING
+ *   JOINING       the key exists                               QUEUED
+ *                 no answer, or the shared session has ended   PREPARING
+ *                 leaves                                       WITHDRAWING
+ *   QUEUED        fewer keys than permits are ahead            HELD
+ *   WITHDRAWING   the join has returned                        ENDED
+ *   any other     leaves                                       ENDED
+ * </pre>
+ *
+ * A claim leaves when it is released or cancelled, its wait runs out, a call is refused, or its
+ * session or key is gone. On entering {@code ENDED} it deletes its key.
  *
  * <p>All fields that are not volatile belong to {@link #steps}.
  */
@@ -40,13 +53,25 @@ final class Claim {
   private static final long DELETE_PATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
   private enum State {
-    WAITING,
+    PREPARING,
+    JOINING,
+    QUEUED,
     HELD,
-    ENDED
+    /** The delete waits for the join, which it could otherwise overtake. */
+    WITHDRAWING,
+    ENDED;
+
+    boolean hasLeft() {
+      return this == WITHDRAWING || this == ENDED;
+    }
   }
 
   private final MooringClient client;
   private final Steps steps;
+
+  /** Null for the shared session, which is replaced if it ends before the key exists. */
+  private final @Nullable Session given;
+
   private final String prefix;
   private final int permits;
   private final String value;
@@ -58,21 +83,25 @@ final class Claim {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final CompletableFuture<Void> left = new CompletableFuture<>();
 
-  private volatile State state = State.WAITING;
+  private volatile State state = State.PREPARING;
   private volatile @Nullable Session session;
+
+  /** Ends the hold for its owner at once, ahead of the step that leaves. */
+  private volatile boolean released;
+
   private String key = "";
   private long token;
-  private boolean onSharedSession;
-  private boolean joining;
   private boolean joinMayArriveLate;
   private boolean outOfTime;
   private boolean ownKeyExists;
   private Steps.@Nullable Watching ownKey;
   private Steps.@Nullable Watching keysAhead;
 
-  private Claim(MooringClient client, String name, int permits, String value) {
+  private Claim(
+      MooringClient client, @Nullable Session given, String name, int permits, String value) {
     this.client = client;
     this.steps = new Steps(client.transport());
+    this.given = given;
     this.prefix = name + "/";
     this.permits = permits;
     this.value = value;
@@ -94,23 +123,23 @@ final class Claim {
   /** Queues a claim that waits for as long as its session lasts. */
   static CompletableFuture<Hold> await(
       MooringClient client, @Nullable Session session, String name, int permits, String value) {
-    return new Claim(client, name, permits, value).start(session, Optional::orElseThrow);
+    return new Claim(client, session, name, permits, value).start(Optional::orElseThrow);
   }
 
   /** Queues a claim that waits for a limited time. */
   static CompletableFuture<Optional<Hold>> await(
       MooringClient client, @Nullable Session session, String name, int permits, Duration wait) {
-    Claim claim = new Claim(client, name, permits, "");
+    Claim claim = new Claim(client, session, name, permits, "");
     long waitNs = TimeUnit.NANOSECONDS.convert(wait);
     long limitNs = Math.max(waitNs, client.transport().timeout().toNanos());
     claim.steps.after(waitNs, claim.outcome, claim::waitRanOut);
     claim.steps.after(limitNs, claim.outcome, claim::answerIsOverdue);
-    return claim.start(session, Function.identity());
+    return claim.start(Function.identity());
   }
 
   boolean isHeld() {
     Session on = session;
-    return state == State.HELD && on != null && !on.state().isFinal();
+    return state == State.HELD && !released && on != null && !on.state().isFinal();
   }
 
   CompletableFuture<Void> ended() {
@@ -123,7 +152,7 @@ final class Claim {
   }
 
   private void abandon() {
-    state = State.ENDED;
+    released = true;
     steps.run(
         () -> {
           leave();
@@ -131,9 +160,7 @@ final class Claim {
         });
   }
 
-  private <T> CompletableFuture<T> start(
-      @Nullable Session given, Function<Optional<Hold>, T> convert) {
-    onSharedSession = given == null;
+  private <T> CompletableFuture<T> start(Function<Optional<Hold>, T> convert) {
     steps.then(
         given != null ? CompletableFuture.completedFuture(given) : client.session(),
         this::begin,
@@ -142,7 +169,7 @@ final class Claim {
   }
 
   private void begin(Session on) {
-    if (state == State.WAITING) {
+    if (state == State.PREPARING) {
       session = on;
       // The server's expiry guard knows the key of a lock by the lease at its end.
       key = prefix + SEQUENCE.incrementAndGet() + "/" + Long.toHexString(on.leaseId());
@@ -152,17 +179,18 @@ final class Claim {
   }
 
   private void join(Session on) {
-    if (state != State.WAITING) {
+    if (state != State.PREPARING) {
       return;
     }
     Get newest = youngest(Get.prefix(prefix), permits + 1L);
     Get own = Get.key(key).keysOnly();
     Put put = Put.of(key, value).withLease(on.leaseId());
-    joining = true;
+    Txn join = Txn.when(Compare.absent(key)).then(put, newest).otherwise(own);
+    state = State.JOINING;
     steps.then(
-        client.attempt(Txn.when(Compare.absent(key)).then(put, newest).otherwise(own)),
+        client.transport().call(join.call().impatient().onBehalfOf(ended)),
         done -> {
-          if (!joinReturned()) {
+          if (!joinReturned(State.QUEUED)) {
             return;
           }
           if (done.succeeded()) {
@@ -176,7 +204,7 @@ final class Claim {
         },
         error -> {
           joinMayArriveLate |= error.reason() == Reason.OUTCOME_UNKNOWN;
-          if (!joinReturned()) {
+          if (!joinReturned(State.PREPARING)) {
             return;
           }
           if (error.reason() == Reason.NOT_FOUND) {
@@ -190,7 +218,7 @@ final class Claim {
   /** The lease has ended, and no renewal has found that out yet. */
   private void leaseIsGone(Session on) {
     on.markLost();
-    if (onSharedSession) {
+    if (given == null) {
       on.removeListener(sessionListener);
       session = null;
       joinMayArriveLate = false;
@@ -200,13 +228,14 @@ final class Claim {
     }
   }
 
-  /** Returns whether the claim still waits. If not, its delete was held back for this moment. */
-  private boolean joinReturned() {
-    joining = false;
-    if (ended.isDone()) {
-      delete();
+  /** Enters the next state, unless the claim has left meanwhile. Returns whether it goes on. */
+  private boolean joinReturned(State next) {
+    if (state == State.WITHDRAWING) {
+      end();
+      return false;
     }
-    return state == State.WAITING;
+    state = next;
+    return true;
   }
 
   private void joined(long createRevision) {
@@ -226,7 +255,7 @@ final class Claim {
 
   /** Reads the keys just ahead, if the own one still exists. */
   private void look() {
-    if (state != State.WAITING) {
+    if (state != State.QUEUED) {
       return;
     }
     Get ahead = youngest(Get.prefix(prefix).createdBetween(0, token - 1), permits);
@@ -248,7 +277,7 @@ final class Claim {
 
   private void decide(List<KeyValue> ahead, long revision) {
     checkSession();
-    if (state != State.WAITING) {
+    if (state != State.QUEUED) {
       return;
     }
     if (ahead.size() < permits) {
@@ -275,7 +304,7 @@ final class Claim {
               }
             },
             error -> {
-              if (error.reason() == Reason.COMPACTED) {
+              if (error.reason() == Reason.COMPACTED || error.reason() == Reason.LIMIT_EXCEEDED) {
                 wake();
               } else {
                 fail(error);
@@ -293,14 +322,14 @@ final class Claim {
   private void waitRanOut() {
     outOfTime = true;
     // Before the first answer, the claim has not had its one chance yet.
-    if (state == State.WAITING && keysAhead != null) {
+    if (state == State.QUEUED && keysAhead != null) {
       giveUp();
     }
   }
 
   private void answerIsOverdue() {
     waitRanOut();
-    if (state == State.WAITING) {
+    if (state != State.HELD && !state.hasLeft()) {
       fail(
           new MooringException(Reason.UNAVAILABLE, "no member answered the request for " + prefix));
     }
@@ -342,15 +371,14 @@ final class Claim {
   }
 
   private void fail(MooringException error) {
-    if (!ended.isDone()) {
+    if (!state.hasLeft()) {
       leave();
       outcome.completeExceptionally(error);
     }
   }
 
   private void leave() {
-    state = State.ENDED;
-    if (!ended.complete(null)) {
+    if (state.hasLeft()) {
       return;
     }
     if (ownKey != null) {
@@ -364,10 +392,17 @@ final class Claim {
       on.removeListener(sessionListener);
     }
     steps.after(client.transport().timeout().toNanos(), left, () -> left.complete(null));
-    // A delete could overtake a join that is under way.
-    if (!joining) {
-      delete();
+    if (state == State.JOINING) {
+      state = State.WITHDRAWING;
+    } else {
+      end();
     }
+    ended.complete(null);
+  }
+
+  private void end() {
+    state = State.ENDED;
+    delete();
   }
 
   private void delete() {

@@ -130,6 +130,7 @@ public final class Cluster {
   /**
    * Downloads a backup of the whole store, as {@code etcdctl snapshot save} does. The file is
    * replaced only by a complete backup whose checksum is right, and only its owner may read it.
+   * Cancelling the future stops the download.
    *
    * @param timeout for the whole download
    * @return the size in bytes; fails with {@link java.io.UncheckedIOException} if the file cannot

@@ -64,7 +64,7 @@ public final class Election {
   /** Reads the leader; empty if there is no candidate. */
   public CompletableFuture<Optional<KeyValue>> leader() {
     Get oldest = Get.prefix(name + "/").ascending(Get.Sort.CREATE_REVISION).limit(1);
-    return client.execute(oldest).thenApply(GetResult::first);
+    return client.executeAndMap(oldest, GetResult::first);
   }
 
   /**

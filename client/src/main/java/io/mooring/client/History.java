@@ -11,26 +11,31 @@ final class History {
   private final Transport transport;
   private final Get get;
   private final int limit;
+  private final CompletableFuture<?> caller;
   private final List<KeyValue> versions = new ArrayList<>();
   private final CompletableFuture<List<KeyValue>> result = new CompletableFuture<>();
 
-  private History(Transport transport, Get get, int limit) {
+  private History(Transport transport, Get get, int limit, CompletableFuture<?> caller) {
     this.transport = transport;
     this.get = get;
     this.limit = limit;
+    this.caller = caller;
   }
 
   static CompletableFuture<List<KeyValue>> read(Transport transport, Bytes key, int limit) {
     Op.checkPositive("the limit", limit);
-    History history = new History(transport, Get.of(KeyRange.key(key)), limit);
-    history.read(history.get);
-    return transport.publish(history.result);
+    return transport.start(
+        caller -> {
+          History history = new History(transport, Get.of(KeyRange.key(key)), limit, caller);
+          history.read(history.get);
+          return history.result;
+        });
   }
 
   private void read(Get version) {
     var unused =
         transport
-            .callOnLoop(version.call())
+            .callOnLoop(version.call().onBehalfOf(caller))
             .whenComplete(
                 (found, error) -> {
                   if (error == null) {

@@ -64,15 +64,14 @@ public final class Hold implements AutoCloseable {
    * MooringClient#execute}.
    */
   public <R> CompletableFuture<R> execute(Op<R> op) {
-    return client
-        .execute(Txn.when(guard()).then(op))
-        .thenApply(
-            done -> {
-              if (!done.succeeded()) {
-                throw new MooringException(Reason.NOT_HELD, key + " is no longer held");
-              }
-              return done.result(op);
-            });
+    return client.executeAndMap(
+        Txn.when(guard()).then(op),
+        done -> {
+          if (!done.succeeded()) {
+            throw new MooringException(Reason.NOT_HELD, key + " is no longer held");
+          }
+          return done.result(op);
+        });
   }
 
   /**

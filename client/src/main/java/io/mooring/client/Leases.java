@@ -26,15 +26,16 @@ public final class Leases {
   }
 
   /**
-   * Grants a lease. If that fails, an unused one may be left to expire.
+   * Grants a lease. If that fails or is cancelled, an unused one may be left to expire.
    *
    * @param ttl rounded up to whole seconds
    */
   public CompletableFuture<Lease> grant(Duration ttl) {
-    return transport.publish(
-        keeper
-            .grant(Settings.seconds("the TTL", ttl))
-            .thenApply(it -> new Lease(it.id(), it.ttlSeconds(), it.ttlSeconds(), List.of())));
+    return transport.start(
+        caller ->
+            keeper
+                .grant(Settings.seconds("the TTL", ttl), caller)
+                .thenApply(it -> new Lease(it.id(), it.ttlSeconds(), it.ttlSeconds(), List.of())));
   }
 
   /** Gives a lease its whole TTL again. Fails with {@code NOT_FOUND} if it has ended. */
@@ -54,7 +55,7 @@ public final class Leases {
 
   /** Ends a lease and deletes its keys. It is no error if the lease has ended already. */
   public CompletableFuture<Void> revoke(long id) {
-    return transport.publish(keeper.revoke(id));
+    return transport.start(caller -> keeper.revoke(id, caller));
   }
 
   /** Looks a lease up; empty if it has ended. */

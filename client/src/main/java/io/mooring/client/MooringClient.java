@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
 /**
  * A client of a Mooring or etcd cluster. One is enough for an application: share it, and close it
@@ -29,7 +30,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * a deadline, and fails with a {@link MooringException}. Until then, reads are repeated on other
  * members. A write is repeated only if it certainly was not applied; otherwise it fails with {@code
  * OUTCOME_UNKNOWN}, unless it was made by {@link #executeOnce}. Calls that overlap may be applied
- * in any order. Cancelling a future stops further attempts, but not one that is under way.
+ * in any order. Cancelling a future, or completing it as {@code orTimeout} does, stops further
+ * attempts, but not one that is under way.
  *
  * <p><b>Callbacks</b>, those of futures too, run on threads of the client that do no I/O for it, so
  * they may block. See {@link ClientBuilder#executor}.
@@ -83,7 +85,7 @@ public final class MooringClient implements AutoCloseable {
 
   /** Reads a key. */
   public CompletableFuture<Optional<KeyValue>> get(String key) {
-    return transport.call(Get.key(key).call().map(GetResult::first));
+    return executeAndMap(Get.key(key), GetResult::first);
   }
 
   /** Writes a key. */
@@ -104,6 +106,14 @@ public final class MooringClient implements AutoCloseable {
   /** Executes an operation with a timeout of its own. */
   public <R> CompletableFuture<R> execute(Op<R> op, Duration timeout) {
     return transport.call(op.call().timeout(timeout));
+  }
+
+  /**
+   * Executes an operation and converts its result, on the event loop. Unlike a future of {@code
+   * thenApply}, this one passes a cancellation on to the call.
+   */
+  <R, T> CompletableFuture<T> executeAndMap(Op<R> op, Function<R, T> conversion) {
+    return transport.call(op.call().map(conversion));
   }
 
   /** Executes a write that its caller repeats, and so need not wait for a member that hangs. */

@@ -17,7 +17,7 @@ public final class MooringException extends RuntimeException {
     UNAVAILABLE,
     /** A write was sent and not answered. It may have been applied, or may be applied later. */
     OUTCOME_UNKNOWN,
-    /** The revision has been compacted. */
+    /** The revision has been compacted, or belongs to a history that a restore has replaced. */
     COMPACTED,
     /** The lease, key, member, user or role does not exist. */
     NOT_FOUND,

@@ -104,7 +104,8 @@ public final class PrefixCache<T> implements AutoCloseable {
   }
 
   /**
-   * Returns the revision of the last change or listing that the cache shows; 0 before the first.
+   * Returns the revision of the last change or listing that the cache shows; 0 before the first. It
+   * goes back when the store does.
    */
   public long revision() {
     return revision;

@@ -23,7 +23,9 @@ public final class Session implements AutoCloseable {
     ACTIVE,
     /** A renewal is overdue. The lease has not expired; next comes any other state. */
     SUSPENDED,
-    /** The lease may have expired, or was revoked by someone else. Final. */
+    /**
+     * The lease may have expired, someone else has revoked it, or the store was restored. Final.
+     */
     LOST,
     /** The application has closed the session or the client. Final. */
     CLOSED;

@@ -48,8 +48,9 @@ public final class Watch {
 
   /**
    * Starts with one update that holds a put for each existing key, even if there is none. When
-   * events that the watch has not seen are compacted, it lists again and delivers the difference
-   * instead of failing. For that it keeps all keys of the range in memory, but no values.
+   * events that the watch has not seen are compacted or too large, or the store was restored, it
+   * lists again and delivers the difference instead of failing. For that it keeps all keys of the
+   * range in memory, but no values.
    */
   public Watch withListing() {
     return new Watch(range, revision, previous, true);

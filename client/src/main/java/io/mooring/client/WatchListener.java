@@ -13,9 +13,11 @@ public interface WatchListener {
   void onUpdate(WatchUpdate update);
 
   /**
-   * Receives the reason why the watch has ended, after its last update: {@code COMPACTED}, {@code
-   * PERMISSION_DENIED}, {@code UNAUTHENTICATED}, or {@code CLOSED} with the client. An unreachable
-   * cluster ends no watch. Not called after {@link Watcher#close}. By default it logs the reason.
+   * Receives the reason why the watch has ended, after its last update: {@code COMPACTED}, also for
+   * a restored store, {@code LIMIT_EXCEEDED} for a revision above {@link
+   * ClientBuilder#maxResponseBytes}, {@code INVALID_REQUEST}, {@code PERMISSION_DENIED}, {@code
+   * UNAUTHENTICATED}, or {@code CLOSED} with the client. An unreachable cluster ends no watch. Not
+   * called after {@link Watcher#close}. By default it logs the reason.
    */
   default void onError(MooringException error) {
     System.getLogger(WatchListener.class.getName())

@@ -30,6 +30,9 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** Whether it counts against {@link Settings#maxPendingCalls}. */
   boolean counted;
 
+  /** The future of whoever waits for this call; null for the client's own calls. */
+  @Nullable CompletableFuture<?> caller;
+
   /** The member that has answered. */
   @Nullable Endpoint answeredBy;
 
@@ -43,6 +46,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   private boolean overdue;
   private boolean resendToSameMember;
   private boolean impatient;
+  private boolean watchesCaller;
   private boolean mayBeApplied;
   private @Nullable MooringException error;
 
@@ -95,6 +99,17 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     return this;
   }
 
+  /**
+   * Makes no further attempt once a future is done, be it by a cancellation or by {@code
+   * orTimeout}. For {@link Transport#call} the default is the call's own.
+   *
+   * @param future null for none
+   */
+  public Call<Q, R, T> onBehalfOf(@Nullable CompletableFuture<?> future) {
+    caller = future;
+    return this;
+  }
+
   /** Sets the deadline, by {@link System#nanoTime}. */
   Call<Q, R, T> until(long deadline) {
     timeoutNs = Math.max(1, deadline - System.nanoTime());
@@ -120,8 +135,8 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
 
   @Override
   void start(Connection connection, String token) {
-    if (future.isCancelled()) {
-      fail(new MooringException(Reason.CLOSED, "the call was cancelled"));
+    if (caller != null && caller.isDone()) {
+      fail(Transport.cancelledError());
       return;
     }
     if (rpc.kind == Rpc.Kind.WRITE && !attempts.isEmpty()) {
@@ -136,6 +151,23 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     attempts.add(attempt);
     transport().wakeAt(dueNs());
     attempt.exchange = connection.start(method, request, token, attempt);
+  }
+
+  /** A cancelled call must not use up {@link Settings#maxPendingCalls} until its deadline. */
+  @Override
+  void onWaiting() {
+    if (caller != null && caller.isDone()) {
+      withdraw();
+    } else if (caller != null && !watchesCaller) {
+      watchesCaller = true;
+      var unused = caller.whenComplete((result, failure) -> transport().loop.run(this::withdraw));
+    }
+  }
+
+  private void withdraw() {
+    if (attempts.isEmpty()) {
+      fail(Transport.cancelledError());
+    }
   }
 
   @Override
@@ -199,6 +231,9 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     answeredBy = connection.endpoint;
     if (rpc.needsLeader()) {
       transport().members.onServed(connection, System.nanoTime());
+    }
+    if (rpc.isWrite()) {
+      transport().history.onWritten(request, response);
     }
     try {
       T result = mapper.apply(response);

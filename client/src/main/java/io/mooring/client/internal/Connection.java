@@ -34,14 +34,15 @@ final class Connection {
   private static final int MAX_EXCHANGES = 1 << 29;
 
   final Endpoint endpoint;
-  final GrpcClient grpc;
+  final Loop loop;
 
   /** When the member last answered a call that needs a leader. */
   long servedNs;
 
-  private final Loop loop;
   private final long tickNs;
   private final HttpClientConnection http;
+  private final GrpcClient grpc;
+  private final GrpcClient unlimitedGrpc;
   private final Set<Exchange<?, ?>> exchanges = new LinkedHashSet<>();
   private final Promise<Throwable> retired = Promise.promise();
   private final Promise<Void> closed = Promise.promise();
@@ -58,6 +59,7 @@ final class Connection {
     tickNs = settings.failoverNs / TICKS_PER_FAILOVER;
     servedNs = System.nanoTime();
     grpc = VertxInternals.grpc(loop.vertx, http, settings.maxResponseBytes);
+    unlimitedGrpc = VertxInternals.grpc(loop.vertx, http, Integer.MAX_VALUE);
     cancelTick = loop.schedule(tickNs, this::tick);
     http.setWindowSize(WINDOW_BYTES);
     http.exceptionHandler(error -> lastError = error);
@@ -99,7 +101,7 @@ final class Connection {
       exchange.abort(closeCause());
       return exchange;
     }
-    exchange.open(request, token);
+    exchange.open(rpc == Rpc.SHARED_WATCH ? unlimitedGrpc : grpc, request, token);
     if (++started == MAX_EXCHANGES) {
       loop.execute(() -> retire(new IOException("the connection has used up its stream ids")));
     }

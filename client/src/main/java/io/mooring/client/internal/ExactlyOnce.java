@@ -14,7 +14,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
-import java.util.ArrayDeque;
+import io.mooring.client.internal.Slots.Slot;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes any write safe to repeat, with plain transactions. On the event loop.
  *
- * <p>Each write in flight owns a <em>slot</em>, a key on the lease of the client's session:
+ * <p>Each write in flight owns a <em>slot</em>, a key on a lease of the client:
  *
  * <pre>
  *   if   the slot's mod revision is the last one seen
@@ -42,26 +42,13 @@ public final class ExactlyOnce {
   private static final String ELSE = " else";
   private static final String ABANDONED = " abandoned";
 
-  private static final class Slot {
-    final KeptLease lease;
-    final ByteString key;
-    long modRevision;
-
-    Slot(KeptLease lease, ByteString key) {
-      this.lease = lease;
-      this.key = key;
-    }
-  }
-
   private final Transport transport;
-  private final LeaseKeeper keeper;
-  private final ArrayDeque<Slot> free = new ArrayDeque<>();
-  private long slots;
+  private final Slots slots;
   private long writes;
 
   public ExactlyOnce(Transport transport, LeaseKeeper keeper) {
     this.transport = transport;
-    this.keeper = keeper;
+    slots = new Slots(transport, keeper);
   }
 
   /**
@@ -75,11 +62,15 @@ public final class ExactlyOnce {
     if (!transport.acquire()) {
       return CompletableFuture.failedFuture(transport.overloaded());
     }
-    Write<T> write = new Write<>(op, System.nanoTime() + timeoutNs, mapper);
-    if (!transport.loop.execute(write::begin)) {
-      write.fail(Transport.closedError());
-    }
-    return write.published;
+    long deadlineNs = System.nanoTime() + timeoutNs;
+    return transport.start(
+        caller -> {
+          Write<T> write = new Write<>(op, deadlineNs, mapper, caller);
+          if (!transport.loop.execute(write::begin)) {
+            write.fail(Transport.closedError());
+          }
+          return write.result;
+        });
   }
 
   private void checkSparesSlots(RequestOp op) {
@@ -93,21 +84,6 @@ public final class ExactlyOnce {
     }
     op.getRequestTxn().getSuccessList().forEach(this::checkSparesSlots);
     op.getRequestTxn().getFailureList().forEach(this::checkSparesSlots);
-  }
-
-  private Slot take(KeptLease lease) {
-    for (Slot slot = free.poll(); slot != null; slot = free.poll()) {
-      if (slot.lease == lease) {
-        return slot;
-      }
-    }
-    String name = Long.toHexString(lease.id()) + "/" + slots++;
-    return new Slot(lease, transport.settings.slotPrefix.concat(ByteString.copyFromUtf8(name)));
-  }
-
-  private void release(Slot slot, long modRevision) {
-    slot.modRevision = modRevision;
-    free.push(slot);
   }
 
   private static RequestOp mark(Slot slot, String value) {
@@ -140,45 +116,58 @@ public final class ExactlyOnce {
     final RequestOp op;
     final long deadlineNs;
     final BiFunction<ResponseOp, Long, T> mapper;
+    final CompletableFuture<?> caller;
     final CompletableFuture<T> result = new CompletableFuture<>();
-    final CompletableFuture<T> published = transport.publish(result);
     String number = "";
     boolean mayBeApplied;
 
-    Write(RequestOp op, long deadlineNs, BiFunction<ResponseOp, Long, T> mapper) {
+    Write(
+        RequestOp op,
+        long deadlineNs,
+        BiFunction<ResponseOp, Long, T> mapper,
+        CompletableFuture<?> caller) {
       this.op = op;
       this.deadlineNs = deadlineNs;
       this.mapper = mapper;
+      this.caller = caller;
       var unused = result.whenComplete((value, error) -> transport.release());
     }
 
     void begin() {
       long remainingNs = deadlineNs - System.nanoTime();
-      if (remainingNs <= 0 || published.isCancelled()) {
+      if (caller.isDone()) {
+        fail(Transport.cancelledError());
+        return;
+      }
+      if (remainingNs <= 0) {
         fail(transport.unreachable("the write has timed out: "));
         return;
       }
-      CompletableFuture<KeptLease> session = keeper.sharedNow();
-      Runnable cancel =
-          session.isDone()
-              ? () -> {}
-              : transport.loop.schedule(
-                  remainingNs, () -> fail(transport.unreachable("no session in time: ")));
+      CompletableFuture<Slot> taken = slots.take();
+      Runnable cancel = taken.isDone() ? () -> {} : limitWait(remainingNs);
       var unused =
-          session.whenComplete(
-              (lease, error) -> {
+          taken.whenComplete(
+              (slot, error) -> {
                 cancel.run();
-                if (result.isDone()) {
-                  return;
-                }
-                if (error == null) {
-                  send(take(lease));
-                } else if (Failure.isUnanswered(error) && !transport.settings.failFast) {
+                if (error == null && result.isDone()) {
+                  slot.release(slot.modRevision);
+                } else if (error == null) {
+                  send(slot);
+                } else if (Failure.isUnanswered(error)
+                    && !transport.settings.failFast
+                    && !result.isDone()) {
                   transport.loop.schedule(Backoff.delayNs(1), this::begin);
                 } else {
                   fail(Transport.unwrap(error));
                 }
               });
+    }
+
+    /** Ends the wait for a slot at the deadline or on cancellation. Returns what undoes that. */
+    private Runnable limitWait(long remainingNs) {
+      var unused = caller.whenComplete((value, error) -> result.cancel(false));
+      return transport.loop.schedule(
+          remainingNs, () -> fail(transport.unreachable("no session in time: ")));
     }
 
     private void send(Slot slot) {
@@ -196,14 +185,14 @@ public final class ExactlyOnce {
       }
       var unused =
           transport
-              .send(call.until(deadlineNs))
+              .send(call.until(deadlineNs).onBehalfOf(caller))
               .whenComplete(
                   (response, error) -> {
                     mayBeApplied = call.mayBeApplied();
                     if (error != null) {
                       onFailed(slot, Objects.requireNonNull(call.error()));
                     } else if (response.getSucceeded()) {
-                      release(slot, response.getHeader().getRevision());
+                      slot.release(response.getHeader().getRevision());
                       succeed(response.getResponses(0), response.getHeader().getRevision());
                     } else {
                       inspect(slot, response, null);
@@ -215,7 +204,7 @@ public final class ExactlyOnce {
       // The missing lease may be the write's or the slot's. Advancing the slot tells which.
       boolean leaseMissing = StatusException.is(error, EtcdError.LEASE_NOT_FOUND);
       if (!mayBeApplied && !leaseMissing) {
-        release(slot, slot.modRevision);
+        slot.release(slot.modRevision);
         fail(error);
         return;
       }
@@ -231,12 +220,13 @@ public final class ExactlyOnce {
               .whenComplete(
                   (response, failure) -> {
                     if (StatusException.is(failure, EtcdError.LEASE_NOT_FOUND)) {
-                      slot.lease.onGone();
-                      onSlotLost();
+                      slot.lease.lose();
+                      onSlotLost(slot);
                     } else if (failure != null) {
+                      slot.discard();
                       fail(error);
                     } else if (response.getSucceeded()) {
-                      release(slot, response.getHeader().getRevision());
+                      slot.release(response.getHeader().getRevision());
                       mayBeApplied = false;
                       fail(error);
                     } else {
@@ -251,18 +241,19 @@ public final class ExactlyOnce {
       KeyValue found = read.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : read.getKvs(0);
       String value = found.getValue().toStringUtf8();
       if (value.equals(number + THEN) || value.equals(number + ELSE)) {
-        release(slot, found.getModRevision());
+        slot.release(found.getModRevision());
         recover(value.endsWith(THEN), found.getModRevision());
       } else if (refusal != null && value.equals(number + ABANDONED)) {
-        release(slot, found.getModRevision());
+        slot.release(found.getModRevision());
         mayBeApplied = false;
         fail(refusal);
       } else {
-        onSlotLost();
+        onSlotLost(slot);
       }
     }
 
-    private void onSlotLost() {
+    private void onSlotLost(Slot slot) {
+      slot.discard();
       if (mayBeApplied) {
         fail(new MooringException(Reason.SESSION_LOST, "its record ended with the session"));
       } else if (!result.isDone()) {

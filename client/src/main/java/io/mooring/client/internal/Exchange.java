@@ -2,6 +2,7 @@ package io.mooring.client.internal;
 
 import com.google.protobuf.MessageLite;
 import io.vertx.core.AsyncResult;
+import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
 import io.vertx.grpc.common.GrpcStatus;
@@ -84,9 +85,9 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     return stream != null && !ended;
   }
 
-  void open(@Nullable Q only, String token) {
+  void open(GrpcClient grpc, @Nullable Q only, String token) {
     unary = only != null;
-    connection.grpc.request(rpc.method).onComplete(opened -> onOpened(opened, only, token));
+    grpc.request(rpc.method).onComplete(opened -> onOpened(opened, only, token));
   }
 
   private void onOpened(
@@ -190,19 +191,26 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
 
   /** Ends the exchange without telling the observer. */
   void cancel() {
-    if (end() && stream != null) {
-      stream.cancel();
-      if (response != null && paused) {
-        response.resume(); // unread data would count against the connection's window
-      }
+    if (end()) {
+      reset();
     }
   }
 
   /** Ends the exchange, and tells the observer. */
   void abort(Throwable cause) {
-    if (!ended) {
-      cancel();
+    if (end()) {
+      // On a broken connection a reset fails the next stream from within, and so would recurse.
+      connection.loop.execute(this::reset);
       observer.onEnd(cause, stream != null);
+    }
+  }
+
+  private void reset() {
+    if (stream != null) {
+      stream.cancel();
+      if (response != null && paused) {
+        response.resume(); // unread data would count against the connection's window
+      }
     }
   }
 

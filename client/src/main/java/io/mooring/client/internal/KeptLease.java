@@ -137,7 +137,7 @@ public final class KeptLease {
     return transport.publish(revoked);
   }
 
-  /** Takes note that the cluster has said that the lease does not exist. */
+  /** Records that the cluster has said that the lease does not exist. */
   public void markLost() {
     change(State.LOST);
     transport.loop.execute(this::step);
@@ -155,8 +155,8 @@ public final class KeptLease {
     step();
   }
 
-  /** The cluster has said that the lease does not exist. */
-  void onGone() {
+  /** Gives the lease up, because it does not exist or its keys are not what they were. */
+  void lose() {
     change(State.LOST);
     step();
   }
@@ -241,7 +241,7 @@ public final class KeptLease {
   private void revoke(int failed) {
     var unused =
         keeper
-            .revokeNow(id)
+            .revokeNow(id, null)
             .whenComplete(
                 (nothing, error) -> {
                   revoked.complete(null);

@@ -40,6 +40,8 @@ public final class LeaseKeeper {
 
   public LeaseKeeper(Transport transport) {
     this.transport = transport;
+    // A restore brings back keys that a session has deleted, and drops those that it has put.
+    transport.history.onReplaced(() -> List.copyOf(kept).forEach(KeptLease::lose));
     transport.onClose(
         () -> {
           List.copyOf(kept).forEach(KeptLease::closeNow);
@@ -48,8 +50,12 @@ public final class LeaseKeeper {
         });
   }
 
-  /** Grants a lease. The client chooses the id, so a repeated request makes no second lease. */
-  public CompletableFuture<Granted> grant(long ttlSeconds) {
+  /**
+   * Grants a lease. The client chooses the id, so a repeated request makes no second lease.
+   *
+   * @param caller as for {@link Call#onBehalfOf}
+   */
+  public CompletableFuture<Granted> grant(long ttlSeconds, @Nullable CompletableFuture<?> caller) {
     long id = Ids.RANDOM.nextLong(1, Long.MAX_VALUE);
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
     return onLoop(
@@ -60,7 +66,8 @@ public final class LeaseKeeper {
                       Rpc.LEASE_GRANT.as(Rpc.Kind.READ),
                       request,
                       it -> new Granted(id, it.getTTL()))
-                  .resendAfter(transport.settings.failoverNs);
+                  .resendAfter(transport.settings.failoverNs)
+                  .onBehalfOf(caller);
           return transport
               .send(call)
               .exceptionallyCompose(
@@ -86,17 +93,19 @@ public final class LeaseKeeper {
   }
 
   /** Revokes a lease. It is no error if there is none. */
-  public CompletableFuture<Void> revoke(long id) {
-    return onLoop(() -> revokeNow(id));
+  public CompletableFuture<Void> revoke(long id, CompletableFuture<?> caller) {
+    return onLoop(() -> revokeNow(id, caller));
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // the set goes by identity
-  CompletableFuture<Void> revokeNow(long id) {
+  CompletableFuture<Void> revokeNow(long id, @Nullable CompletableFuture<?> caller) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
     CompletableFuture<Void> revoked =
         transport
             .send(
-                Call.ignoring(Rpc.LEASE_REVOKE, request).resendAfter(transport.settings.failoverNs))
+                Call.ignoring(Rpc.LEASE_REVOKE, request)
+                    .resendAfter(transport.settings.failoverNs)
+                    .onBehalfOf(caller))
             .exceptionallyCompose(
                 error ->
                     StatusException.is(error, EtcdError.LEASE_NOT_FOUND)
@@ -110,13 +119,13 @@ public final class LeaseKeeper {
   /** Grants a lease, and renews it until it is lost or closed. */
   public CompletableFuture<KeptLease> open(long ttlSeconds) {
     long sentNs = System.nanoTime();
-    return grant(ttlSeconds)
+    return grant(ttlSeconds, null)
         .thenComposeAsync(granted -> keep(granted, sentNs), transport.loop::run);
   }
 
   private CompletableFuture<KeptLease> keep(Granted granted, long sentNs) {
     if (transport.isClosing()) {
-      var unused = revokeNow(granted.id);
+      var unused = revokeNow(granted.id, null);
       return CompletableFuture.failedFuture(Transport.closedError());
     }
     long nowNs = System.nanoTime();

@@ -42,6 +42,9 @@ abstract class Operation {
   /** Makes an attempt. */
   abstract void start(Connection connection, String token);
 
+  /** Called when the next attempt must wait, for a connection, a token or a backoff. */
+  void onWaiting() {}
+
   /** Ends the operation. */
   abstract void fail(MooringException error);
 

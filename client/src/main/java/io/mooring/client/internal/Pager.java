@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
@@ -23,6 +24,10 @@ public final class Pager {
   private final boolean ofClient;
   private RangeRequest request;
   private long remaining;
+
+  /** Of the pages so far; 0 before the first. */
+  private long clusterId;
+
   private long pageKeys = FIRST_PAGE_KEYS;
 
   /** Creates a pager for the application. */
@@ -74,11 +79,21 @@ public final class Pager {
                 pageKeys = Math.max(1, pageKeys / 8);
                 return next();
               }
-              return CompletableFuture.failedFuture(error);
+              boolean wentBack =
+                  clusterId != 0 && StatusException.is(error, EtcdError.FUTURE_REVISION);
+              return CompletableFuture.failedFuture(wentBack ? replaced() : error);
             });
   }
 
+  private static MooringException replaced() {
+    return new MooringException(MooringException.Reason.COMPACTED, StoreHistory.REPLACED);
+  }
+
   private List<KeyValue> advance(RangeResponse page) {
+    if (clusterId != 0 && clusterId != page.getHeader().getClusterId()) {
+      throw replaced();
+    }
+    clusterId = page.getHeader().getClusterId();
     int keys = page.getKvsCount();
     remaining = page.getMore() && keys > 0 ? remaining - keys : 0;
     RangeRequest.Builder rest = request.toBuilder();

@@ -226,6 +226,12 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
   /** A transaction without writes. */
   public static final Rpc<TxnRequest, TxnResponse> READ_TXN = TXN.as(Kind.READ);
 
+  /**
+   * The stream of {@link Watches}. It has no limit for responses, since one that exceeded it could
+   * not be traced to its watch, and would end all. Each watch limits its own events.
+   */
+  static final Rpc<WatchRequest, WatchResponse> SHARED_WATCH = WATCH.as(Kind.READ);
+
   /** A transaction whose comparison fails once it has been applied. */
   static final Rpc<TxnRequest, TxnResponse> GUARDED_TXN = TXN.as(Kind.IDEMPOTENT);
 

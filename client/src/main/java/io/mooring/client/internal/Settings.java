@@ -47,6 +47,9 @@ public final class Settings implements Cloneable {
   public long memberSyncNs = TimeUnit.SECONDS.toNanos(30);
   public long watchProgressNs = TimeUnit.SECONDS.toNanos(5);
 
+  /** How often the client checks whether a burst of exactly-once writes has passed. */
+  public long slotReviewNs = TimeUnit.SECONDS.toNanos(10);
+
   /** What may wait for the listener of one watch, and for those of all. */
   public long watchBufferBytes = 4 << 20;
 

@@ -55,13 +55,14 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   public static CompletableFuture<Long> start(Transport transport, Path file, Duration timeout) {
     long timeoutNs = Settings.nanos("the timeout", timeout);
     SnapshotDownload download = new SnapshotDownload(transport, file);
-    if (!transport.loop.execute(() -> download.begin(timeoutNs))) {
-      return CompletableFuture.failedFuture(Transport.closedError());
-    }
-    return transport.publish(download.result);
+    return transport.start(
+        caller ->
+            transport.loop.execute(() -> download.begin(timeoutNs, caller))
+                ? download.result
+                : CompletableFuture.failedFuture(Transport.closedError()));
   }
 
-  private void begin(long timeoutNs) {
+  private void begin(long timeoutNs, CompletableFuture<?> caller) {
     Runnable cancel =
         transport.loop.schedule(
             timeoutNs,
@@ -70,6 +71,8 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
                     new MooringException(Reason.UNAVAILABLE, "the download has timed out")));
     var unused = result.whenComplete((size, error) -> cancel.run());
     transport.submit(stream);
+    var unusedCancel =
+        caller.whenComplete((size, error) -> perform(() -> fail(Transport.cancelledError())));
   }
 
   @Override

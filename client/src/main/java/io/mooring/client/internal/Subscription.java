@@ -1,27 +1,24 @@
 package io.mooring.client.internal;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.Event;
-import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One watch across streams and members. Its position, {@link #next}, moves only by whole revisions,
  * so it can be created anew from there at any moment. Public methods are for any thread, the others
  * for the event loop.
+ *
+ * <p>It is attached to the stream, unless it reads its range, waits for a lagging listener or backs
+ * off. Each of those ends in {@link #proceed}. When events cannot be had, a watch with a listing
+ * lists again, and any other fails.
  */
 public final class Subscription {
 
@@ -35,38 +32,24 @@ public final class Subscription {
     void onError(MooringException error);
   }
 
-  /** The id on the present stream. */
-  long id;
-
-  /** How many progress requests the stream had sent when the member confirmed the watch. */
-  long createdAtProgress;
-
-  /** The revision of the member at that moment. */
-  long createdAtRevision;
-
-  /** Whether it wants events: not while it lists, lags or backs off. */
   boolean attached;
 
   boolean deniedBefore;
 
   private final Watches watches;
   private final Transport transport;
-  private final ByteString key;
-  private final ByteString end;
+  private final WatchedRange range;
   private final boolean previous;
   private final Sink sink;
   private final Mailbox mailbox;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private final AtomicLong bufferedBytes = new AtomicLong();
 
-  /** The mod revision of each key that the listener knows; null unless the watch lists. */
-  private @Nullable Map<ByteString, Long> known;
-
   /** The first revision that has not been handed to the mailbox; 0 for now. */
   private long next;
 
   /** The events of a revision whose last fragment has not come. */
-  private List<Event> partial = List.of();
+  private final List<Event> partial = new ArrayList<>();
 
   private long partialBytes;
   private long clusterId;
@@ -74,6 +57,13 @@ public final class Subscription {
   /** A revision that the store is known to have had. The position may lie in the future. */
   private long reached;
 
+  /** The {@link StoreHistory#interruptions} up to which the position is known to be valid. */
+  private long verifiedAt;
+
+  /** Where the next request starts instead of at the position; 0 for none. */
+  private long earlyStart;
+
+  private boolean startedEarly;
   private boolean mustList;
   private boolean ended;
   private int failures;
@@ -81,24 +71,15 @@ public final class Subscription {
   private volatile boolean closed;
   private volatile long seen;
 
-  Subscription(
-      Watches watches,
-      ByteString key,
-      ByteString end,
-      long revision,
-      boolean previous,
-      boolean listing,
-      Sink sink) {
+  Subscription(Watches watches, WatchedRange range, long revision, boolean previous, Sink sink) {
     this.watches = watches;
     this.transport = watches.transport;
-    this.key = key;
-    this.end = end;
+    this.range = range;
     this.previous = previous;
     this.sink = sink;
     mailbox = transport.newMailbox();
     next = revision;
-    known = listing ? new HashMap<>() : null;
-    mustList = listing;
+    mustList = range.listed;
   }
 
   /** Returns a future for the start, with the client's timeout. */
@@ -160,7 +141,7 @@ public final class Subscription {
       return;
     }
     if (mustList) {
-      watches.requestListing(this);
+      watches.requestRead(this);
     } else {
       watches.attach(this);
     }
@@ -171,14 +152,16 @@ public final class Subscription {
     transport.loop.schedule(Backoff.delayNs(++failures), this::proceed);
   }
 
-  WatchCreateRequest createRequest() {
-    partial = List.of();
-    partialBytes = 0;
+  WatchCreateRequest createRequest(long id) {
+    clearPartial();
+    startedEarly = earlyStart != 0;
+    long start = startedEarly ? earlyStart : next;
+    earlyStart = 0;
     return WatchCreateRequest.newBuilder()
         .setWatchId(id)
-        .setKey(key)
-        .setRangeEnd(end)
-        .setStartRevision(next)
+        .setKey(range.key)
+        .setRangeEnd(range.end)
+        .setStartRevision(start)
         .setPrevKv(previous)
         .setProgressNotify(true)
         .setFragment(true)
@@ -187,52 +170,35 @@ public final class Subscription {
 
   void onCreated(ResponseHeader header) {
     deniedBefore = false;
-    boolean replaced = clusterId != 0 && clusterId != header.getClusterId();
-    clusterId = header.getClusterId();
-    if (replaced) {
-      onHistoryReplaced();
+    if (changesCluster(header)) {
+      onGap(Reason.COMPACTED, StoreHistory.REPLACED);
       return;
     }
-    if (header.getRevision() < reached) {
-      checkForRestore();
-    }
-    reached =
-        Math.max(reached, Math.min(header.getRevision(), next == 0 ? Long.MAX_VALUE : next - 1));
+    long revision = header.getRevision();
     if (next == 0) {
-      next = header.getRevision() + 1;
+      next = revision + 1;
+    }
+    reached = Math.max(reached, Math.min(revision, next - 1));
+    verifiedAt = transport.history.interruptions();
+    if (reached < next - 1 && !startedEarly) {
+      // While one watch starts in the future, a member reports progress to none of the stream.
+      earlyStart = revision + 1;
+      watches.detach(this);
+      watches.attach(this);
+      return;
     }
     publishPosition();
-    if (known == null) {
+    if (!range.listed) {
       started.complete(null);
     }
   }
 
-  /** The member is behind this watch. Either it lags, or the store was restored from a backup. */
-  private void checkForRestore() {
-    long existed = reached;
-    long askedFor = id;
-    RangeRequest any = RangeRequest.newBuilder().setKey(key).setCountOnly(true).build();
-    var unused =
-        transport
-            .send(Call.of(Rpc.RANGE, any))
-            .whenComplete(
-                (read, error) -> {
-                  if (ended || id != askedFor || !attached) {
-                    return;
-                  }
-                  if (error == null && read.getHeader().getRevision() < existed) {
-                    onHistoryReplaced();
-                  } else if (error != null && Failure.isUnanswered(error)) {
-                    retryLater();
-                  }
-                });
-  }
-
-  private void onHistoryReplaced() {
-    if (known != null) {
-      known.replaceAll((each, revision) -> -1L); // equal revisions no longer mean equal values
+  private boolean changesCluster(ResponseHeader header) {
+    long before = clusterId;
+    if (header.getClusterId() != 0) { // etcd's gRPC proxy leaves it out at times
+      clusterId = header.getClusterId();
     }
-    onCompacted("the store has been replaced by one with another history");
+    return before != 0 && before != clusterId;
   }
 
   void onProgress(long revision) {
@@ -249,74 +215,79 @@ public final class Subscription {
     }
   }
 
-  void onCompacted(String why) {
-    if (known == null) {
-      fail(new MooringException(Reason.COMPACTED, why + "; the watch needs revision " + next));
+  void onCompacted(long revision) {
+    if (startedEarly && revision <= next) {
+      retryLater();
     } else {
-      mustList = true;
+      onGap(Reason.COMPACTED, "the history before revision " + revision + " is compacted");
+    }
+  }
+
+  void onHistoryReplaced() {
+    if (reached != 0) {
+      onGap(Reason.COMPACTED, StoreHistory.REPLACED);
+    }
+  }
+
+  /** The events from the position on cannot be had. */
+  private void onGap(Reason reason, String why) {
+    if (!range.listed) {
+      fail(new MooringException(reason, why + "; the watch needs revision " + next));
+      return;
+    }
+    mustList = true;
+    if (attached) {
       retryLater();
     }
   }
 
+  /** Delivers the revisions that are complete, and keeps the rest for the next fragment. */
   void onResponse(WatchResponse response) {
     if (response.getEventsCount() == 0) {
       onProgress(response.getHeader().getRevision());
       return;
     }
     failures = 0;
-    List<Event> events = response.getEventsList();
-    if (response.getFragment() || !partial.isEmpty()) {
-      events = joinFragment(events, response.getFragment());
+    List<Event> complete = new ArrayList<>(response.getEventsCount());
+    for (Event event : response.getEventsList()) {
+      if (!partial.isEmpty() && revisionOf(event) != revisionOf(partial.get(0))) {
+        complete.addAll(partial);
+        clearPartial();
+      }
+      if (revisionOf(event) >= next) {
+        partial.add(event);
+        partialBytes += event.getSerializedSize();
+      }
+      if (partialBytes > transport.settings.maxResponseBytes) {
+        clearPartial();
+        deliverEvents(complete);
+        onGap(
+            Reason.LIMIT_EXCEEDED,
+            "the events of revision " + revisionOf(event) + " exceed maxResponseBytes");
+        return;
+      }
     }
-    if (partialBytes > transport.settings.maxResponseBytes) {
-      fail(
-          new MooringException(
-              Reason.LIMIT_EXCEEDED,
-              "the events of revision " + revisionOf(partial.get(0)) + " exceed maxResponseBytes"));
-      return;
+    if (!response.getFragment()) {
+      complete.addAll(partial);
+      clearPartial();
     }
-    if (!events.isEmpty() && revisionOf(events.get(0)) < next) {
-      events = events.stream().filter(event -> revisionOf(event) >= next).toList();
-    }
+    deliverEvents(complete);
+  }
+
+  private void clearPartial() {
+    partial.clear();
+    partialBytes = 0;
+  }
+
+  private void deliverEvents(List<Event> events) {
     if (!events.isEmpty()) {
-      remember(events);
+      range.apply(events);
       deliver(events, revisionOf(events.get(events.size() - 1)), false);
     }
   }
 
-  /** Returns the events of the revisions that are complete, and keeps the rest. */
-  private List<Event> joinFragment(List<Event> events, boolean more) {
-    List<Event> joined = partial.isEmpty() ? new ArrayList<>() : partial;
-    int before = joined.size();
-    joined.addAll(events);
-    long last = revisionOf(joined.get(joined.size() - 1));
-    if (more && revisionOf(joined.get(0)) == last) {
-      partial = joined;
-      partialBytes += size(joined.subList(before, joined.size()));
-      return List.of();
-    }
-    int cut = joined.size();
-    while (more && revisionOf(joined.get(cut - 1)) == last) {
-      cut--;
-    }
-    partial = new ArrayList<>(joined.subList(cut, joined.size()));
-    partialBytes = size(partial);
-    return joined.subList(0, cut);
-  }
-
-  private void remember(List<Event> events) {
-    if (known != null) {
-      for (Event event : events) {
-        if (event.getType() == Event.EventType.DELETE) {
-          known.remove(event.getKv().getKey());
-        } else {
-          known.put(event.getKv().getKey(), revisionOf(event));
-        }
-      }
-    }
-  }
-
-  private void deliver(List<Event> events, long revision, boolean listing) {
+  /** Returns false if the listener lags. Then it calls {@link #proceed} when it has caught up. */
+  private boolean deliver(List<Event> events, long revision, boolean listing) {
     next = revision + 1;
     reached = revision;
     long bytes = size(events) + (long) EVENT_OVERHEAD_BYTES * (events.size() + 1);
@@ -324,7 +295,9 @@ public final class Subscription {
     long ofAll = watches.bufferedBytes.addAndGet(bytes);
     // One update is always allowed, so that a listener that keeps up is never cancelled.
     Settings limits = transport.settings;
-    if (own > bytes && (own > limits.watchBufferBytes || ofAll > limits.allWatchBuffersBytes)) {
+    boolean full =
+        own > bytes && (own > limits.watchBufferBytes || ofAll > limits.allWatchBuffersBytes);
+    if (full) {
       lagging = true; // seen by this update's own task at the latest
       watches.detach(this);
     }
@@ -339,6 +312,7 @@ public final class Subscription {
             onConsumed(revision, bytes);
           }
         });
+    return !full;
   }
 
   /** On the callback thread. */
@@ -354,58 +328,78 @@ public final class Subscription {
     }
   }
 
-  /** Reads the range, and delivers how it differs from what the listener knows. */
-  void list() {
-    RangeRequest range = RangeRequest.newBuilder().setKey(key).setRangeEnd(end).build();
-    listPage(new Pager(transport, range, true), new HashMap<>(2), new ArrayList<>());
+  /** Whether the position may stem from another store than the one that the stream leads to. */
+  boolean mustVerify() {
+    return reached != 0 && verifiedAt != transport.history.interruptions();
   }
 
-  private void listPage(Pager pager, Map<ByteString, Long> found, List<Event> changes) {
-    Map<ByteString, Long> before = known;
-    if (ended || before == null) {
-      watches.onListingEnded();
-      return;
+  void verifyFirst() {
+    watches.detach(this);
+    watches.requestRead(this);
+  }
+
+  /** Makes the read that the watch has requested. */
+  void read() {
+    if (ended) {
+      watches.onReadEnded();
+    } else if (mustList) {
+      clusterId = 0;
+      verifiedAt = transport.history.interruptions();
+      list(new Pager(transport, range.read().build(), true), range.new Listing());
+    } else {
+      verify();
     }
-    if (!pager.hasNext()) {
-      watches.onListingEnded();
-      onListed(before, found, changes, pager.revision());
-      return;
-    }
+  }
+
+  /** Compares the range, as the store had it at the position, with what the listener has seen. */
+  private void verify() {
+    long interruptions = transport.history.interruptions();
+    var call = new Call<>(Rpc.READ_TXN, range.verification(reached), range::agreesWith);
+    var unused =
+        transport
+            .history
+            .judge(transport.send(call))
+            .whenComplete(
+                (same, error) -> {
+                  watches.onReadEnded();
+                  if (error != null && Failure.isUnanswered(error)) {
+                    retryLater();
+                    return;
+                  }
+                  // A compaction or a missing permission is for the request to create to report.
+                  verifiedAt = interruptions;
+                  proceed();
+                });
+  }
+
+  /** Reads the remaining pages, and delivers how the range differs from what the listener knows. */
+  private void list(Pager pager, WatchedRange.Listing listing) {
     var unused =
         pager
             .next()
             .whenComplete(
                 (page, error) -> {
                   if (error != null) {
-                    watches.onListingEnded();
+                    watches.onReadEnded();
                     onListingFailed(Transport.unwrap(error));
                     return;
                   }
-                  for (KeyValue kv : page) {
-                    found.put(kv.getKey(), kv.getModRevision());
-                    if (before.getOrDefault(kv.getKey(), 0L) != kv.getModRevision()) {
-                      changes.add(Event.newBuilder().setKv(kv).build());
-                    }
+                  page.forEach(listing::add);
+                  if (ended) {
+                    watches.onReadEnded();
+                  } else if (pager.hasNext()) {
+                    list(pager, listing);
+                  } else {
+                    watches.onReadEnded();
+                    onListed(listing.finish(pager.revision()), pager.revision());
                   }
-                  listPage(pager, found, changes);
                 });
   }
 
-  private void onListed(
-      Map<ByteString, Long> before, Map<ByteString, Long> found, List<Event> changes, long at) {
-    changes.sort(Comparator.comparingLong(Subscription::revisionOf));
-    before.keySet().stream()
-        .filter(each -> !found.containsKey(each))
-        .sorted(ByteString.unsignedLexicographicalComparator())
-        .map(gone -> KeyValue.newBuilder().setKey(gone).setModRevision(at))
-        .forEach(
-            kv ->
-                changes.add(Event.newBuilder().setType(Event.EventType.DELETE).setKv(kv).build()));
-    known = found;
+  private void onListed(List<Event> changes, long revision) {
     mustList = false;
     failures = 0;
-    deliver(changes, at, true);
-    if (!lagging) {
+    if (deliver(changes, revision, true)) {
       proceed();
     }
   }

@@ -21,6 +21,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ public final class Transport {
   final Settings settings;
   final Loop loop;
   final Members members;
+  final StoreHistory history = new StoreHistory(this);
 
   private final Dialer dialer;
   private final CallbackPool pool = new CallbackPool();
@@ -123,6 +125,9 @@ public final class Transport {
     }
     call.counted = true;
     call.bind(this);
+    if (call.caller == null) {
+      call.onBehalfOf(call.future);
+    }
     if (stopped || !loop.execute(() -> admit(call))) {
       release();
       return CompletableFuture.failedFuture(closedError());
@@ -152,9 +157,23 @@ public final class Transport {
     return stream;
   }
 
-  /** Returns a future with the same outcome, which completes on a callback thread. */
+  /**
+   * Returns a future with the same outcome, which completes on a callback thread. Cancelling it
+   * does not reach the source.
+   */
   public <T extends @Nullable Object> CompletableFuture<T> publish(CompletableFuture<T> source) {
+    return start(caller -> source);
+  }
+
+  /**
+   * Starts work of several steps, and {@linkplain #publish publishes} its outcome.
+   *
+   * @param work gets the caller's future, and makes its calls {@link Call#onBehalfOf} that
+   */
+  public <T extends @Nullable Object> CompletableFuture<T> start(
+      Function<CompletableFuture<?>, CompletableFuture<T>> work) {
     CompletableFuture<T> published = new CompletableFuture<>();
+    CompletableFuture<T> source = work.apply(published);
     // Nothing can depend on the future before it is returned.
     Executor executor = source.isDone() ? Runnable::run : this::callBack;
     var unused =
@@ -264,6 +283,10 @@ public final class Transport {
         });
   }
 
+  static MooringException cancelledError() {
+    return new MooringException(Reason.CLOSED, "the call was cancelled");
+  }
+
   static MooringException closedError() {
     return new MooringException(Reason.CLOSED, "the client is closed");
   }
@@ -347,11 +370,13 @@ public final class Transport {
     Connection connection = members.connection();
     if (proof == null) {
       waiting.add(operation);
+      operation.onWaiting();
       logIn();
     } else if (operation.target != null) {
       dispatchTo(endpoint(operation.target, settings), operation, proof);
     } else if (connection == null) {
       waiting.add(operation);
+      operation.onWaiting();
       members.connect();
     } else {
       operation.start(connection, proof);
@@ -400,6 +425,7 @@ public final class Transport {
   /** Makes another attempt: the first at once, further ones after a backoff. */
   void retry(Operation operation) {
     stats.retries.increment();
+    operation.onWaiting();
     wakeAt(operation.deadlineNs);
     if (operation.failures++ == 0) {
       loop.execute(() -> dispatch(operation));
@@ -516,6 +542,9 @@ public final class Transport {
     @Override
     public void onConnected(Connection connection) {
       stats.connections.increment();
+      if (stats.connections.sum() > 1) {
+        history.onInterrupted();
+      }
       dispatchWaiting();
       List.copyOf(operations).forEach(operation -> operation.onConnected(connection));
       if (settings.discoverMembers) {

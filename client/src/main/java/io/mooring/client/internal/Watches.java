@@ -1,17 +1,8 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.ByteString;
-import io.mooring.api.error.EtcdError;
-import io.mooring.api.etcdserverpb.StatusRequest;
-import io.mooring.api.etcdserverpb.StatusResponse;
-import io.mooring.api.etcdserverpb.WatchCancelRequest;
-import io.mooring.api.etcdserverpb.WatchProgressRequest;
-import io.mooring.api.etcdserverpb.WatchRequest;
-import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
-import io.netty.util.collection.LongObjectHashMap;
-import io.vertx.grpc.common.GrpcStatus;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,8 +10,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Watches {
 
-  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
-  private static final int MAX_LISTINGS = 32;
-
-  /** Unanswered requests to create. After a reconnect, thousands at once would fill the heap. */
-  private static final int MAX_CREATING = 256;
+  private static final int MAX_READS = 32;
 
   final Transport transport;
 
@@ -43,9 +28,9 @@ public final class Watches {
 
   private final Set<Subscription> all = new LinkedHashSet<>();
 
-  private final Queue<Subscription> toList = new ArrayDeque<>();
-  private int listings;
-  private @Nullable Channel channel;
+  private final Queue<Subscription> toRead = new ArrayDeque<>();
+  private int reads;
+  private @Nullable WatchStream stream;
   private boolean backingOff;
   private int failures;
   private @Nullable MooringException lastError;
@@ -53,12 +38,11 @@ public final class Watches {
 
   public Watches(Transport transport) {
     this.transport = transport;
+    transport.history.onReplaced(() -> List.copyOf(all).forEach(Subscription::onHistoryReplaced));
     transport.onClose(
         () -> {
           closed = true;
-          if (channel != null) {
-            channel.close(); // instead of a request to cancel each watch
-          }
+          closeStream(); // instead of a request to cancel each watch
           List.copyOf(all).forEach(watch -> watch.fail(Transport.closedError()));
           return CompletableFuture.completedFuture(null);
         });
@@ -76,7 +60,8 @@ public final class Watches {
       boolean previous,
       boolean listing,
       Subscription.Sink sink) {
-    Subscription watch = new Subscription(this, key, end, revision, previous, listing, sink);
+    Subscription watch =
+        new Subscription(this, new WatchedRange(key, end, listing), revision, previous, sink);
     if (transport.isClosing() || !transport.loop.execute(() -> add(watch))) {
       watch.report(Transport.closedError());
     }
@@ -97,48 +82,48 @@ public final class Watches {
     all.remove(watch);
     transport.stats.watches.set(all.size());
     detach(watch);
-    if (all.isEmpty() && channel != null) {
-      channel.close();
+    if (all.isEmpty()) {
+      closeStream();
     }
   }
 
   void attach(Subscription watch) {
     if (!watch.attached) {
       watch.attached = true;
-      if (channel != null) {
-        channel.create(watch);
+      if (stream != null) {
+        stream.create(watch);
       } else if (!backingOff) {
         open();
       }
     }
   }
 
-  private List<Subscription> attached() {
+  List<Subscription> attached() {
     return all.stream().filter(watch -> watch.attached).toList();
   }
 
   void detach(Subscription watch) {
     watch.attached = false;
-    if (channel != null) {
-      channel.cancel(watch);
+    if (stream != null) {
+      stream.cancel(watch);
     }
   }
 
-  /** Lets a watch list its range, a few at a time, since after an outage thousands may want to. */
-  void requestListing(Subscription watch) {
-    toList.add(watch);
-    startListings();
+  /** Lets a watch read its range, a few at a time, since after an outage thousands may want to. */
+  void requestRead(Subscription watch) {
+    toRead.add(watch);
+    startReads();
   }
 
-  void onListingEnded() {
-    listings--;
-    transport.loop.execute(this::startListings);
+  void onReadEnded() {
+    reads--;
+    transport.loop.execute(this::startReads);
   }
 
-  private void startListings() {
-    while (listings < MAX_LISTINGS && !toList.isEmpty()) {
-      listings++;
-      toList.remove().list();
+  private void startReads() {
+    while (reads < MAX_READS && !toRead.isEmpty()) {
+      reads++;
+      toRead.remove().read();
     }
   }
 
@@ -152,233 +137,33 @@ public final class Watches {
 
   private void open() {
     backingOff = false;
-    if (channel == null && all.stream().anyMatch(watch -> watch.attached)) {
-      Channel opened = new Channel();
-      channel = opened;
-      transport.submit(opened.stream);
+    if (stream == null && all.stream().anyMatch(watch -> watch.attached)) {
+      stream = new WatchStream(this);
+      stream.open();
     }
   }
 
-  private void reopenLater() {
+  private void closeStream() {
+    if (stream != null) {
+      stream.close();
+      stream = null;
+    }
+  }
+
+  void onStreamServed() {
+    failures = 0;
+    lastError = null;
+  }
+
+  void onStreamEnded(@Nullable MooringException error) {
+    lastError = error;
+    reopenLater();
+    transport.history.onInterrupted(); // a proxy keeps the connection while its members change
+  }
+
+  void reopenLater() {
+    closeStream();
     backingOff = true;
     transport.loop.schedule(Backoff.delayNs(++failures), this::open);
-  }
-
-  /** Before 3.4.31 and 3.5.13, etcd may answer a progress request ahead of earlier events. */
-  static boolean ordersProgress(String version) {
-    Matcher parts = VERSION.matcher(version);
-    if (!parts.matches()) {
-      return false;
-    }
-    int minor = Integer.parseInt(parts.group(1)) * 10_000 + Integer.parseInt(parts.group(2));
-    int patch = Integer.parseInt(parts.group(3));
-    return minor > 30_005 || (minor == 30_005 && patch >= 13) || (minor == 30_004 && patch >= 31);
-  }
-
-  /** One stream, with the ids that it has given to watches. */
-  private final class Channel implements Stream.Observer<WatchResponse> {
-    final Stream<WatchRequest, WatchResponse> stream = new Stream<>(Rpc.WATCH, null, this);
-    final LongObjectHashMap<Subscription> byId = new LongObjectHashMap<>();
-    final Queue<Subscription> toCreate = new ArrayDeque<>();
-
-    /** A refusal names no id, but comes in the order of the requests. */
-    final Queue<Long> creating = new ArrayDeque<>();
-
-    long lastId;
-    long progressRequests;
-    long progressAnswers;
-    boolean opened;
-    boolean answered;
-    Runnable cancelProgress = () -> {};
-
-    Channel() {
-      stream.followsClient = true;
-      stream.onOpen = this::onOpen;
-    }
-
-    void onOpen() {
-      opened = true;
-      attached().forEach(this::create);
-    }
-
-    void create(Subscription watch) {
-      if (opened) {
-        toCreate.add(watch);
-        sendCreates();
-      }
-    }
-
-    private void sendCreates() {
-      while (creating.size() < MAX_CREATING && !toCreate.isEmpty()) {
-        Subscription watch = toCreate.remove();
-        if (!watch.attached || has(watch)) {
-          continue; // it was detached while it waited, and perhaps queued again
-        }
-        watch.id = ++lastId;
-        watch.createdAtProgress = Long.MAX_VALUE;
-        watch.createdAtRevision = Long.MAX_VALUE;
-        byId.put(watch.id, watch);
-        creating.add(watch.id);
-        stream.sendNow(WatchRequest.newBuilder().setCreateRequest(watch.createRequest()).build());
-      }
-    }
-
-    private boolean has(Subscription watch) {
-      return watch.equals(byId.get(watch.id));
-    }
-
-    void cancel(Subscription watch) {
-      if (has(watch)) {
-        byId.remove(watch.id);
-        stream.sendNow(
-            WatchRequest.newBuilder()
-                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watch.id))
-                .build());
-      }
-    }
-
-    void close() {
-      channel = null;
-      cancelProgress.run();
-      stream.end();
-    }
-
-    @Override
-    public void onMessage(WatchResponse response) {
-      if (!answered) {
-        answered = true;
-        askVersion();
-      }
-      if (response.getCreated()) {
-        Long id = creating.poll();
-        sendCreates();
-        onCreated(id == null ? null : byId.get(id), response);
-        return;
-      }
-      Subscription watch = byId.get(response.getWatchId());
-      if (response.getWatchId() == -1 && !response.getCanceled()) {
-        onProgress(response.getHeader().getRevision());
-      } else if (watch != null && response.getCanceled()) {
-        onCanceled(watch, response);
-      } else if (watch != null) {
-        watch.onResponse(response);
-      }
-    }
-
-    private void onCreated(@Nullable Subscription watch, WatchResponse response) {
-      if (watch != null && response.getCanceled()) {
-        onCanceled(watch, response);
-      } else if (watch != null) {
-        failures = 0;
-        lastError = null;
-        watch.createdAtProgress = progressRequests;
-        watch.createdAtRevision = response.getHeader().getRevision();
-        watch.onCreated(response.getHeader());
-      }
-    }
-
-    private void onCanceled(Subscription watch, WatchResponse response) {
-      String text = response.getCancelReason().replaceFirst("^rpc error: code = \\w+ desc = ", "");
-      if (response.getCompactRevision() != 0) {
-        watch.onCompacted(
-            "the history before revision " + response.getCompactRevision() + " is compacted");
-        return;
-      }
-      if (text.isEmpty() || stream.exchange == null) {
-        watch.retryLater();
-        return;
-      }
-      Endpoint member = stream.exchange.connection.endpoint;
-      Failure failure =
-          Failure.of(
-              member, new StatusException(member.toString(), GrpcStatus.UNKNOWN.code, text), true);
-      // The token is that of the stream. For an expired one, etcd 3.4 denies the permission.
-      boolean tokenMayBeOld =
-          failure.remedy() == Failure.Remedy.NEW_TOKEN
-              || (text.equals(EtcdError.PERMISSION_DENIED.text()) && !watch.deniedBefore);
-      if (tokenMayBeOld && transport.discardToken(stream.token)) {
-        watch.deniedBefore = true;
-        close();
-        reopenLater();
-      } else {
-        watch.fail(failure.exception());
-      }
-    }
-
-    /**
-     * The n-th answer belongs to the n-th request or a later one, since a member drops those that
-     * it cannot answer. So it covers the watches that existed before the n-th request. That count
-     * falls behind with each dropped request, but an answer also covers the watches that were
-     * created at an earlier revision.
-     */
-    private void onProgress(long revision) {
-      progressAnswers++;
-      for (Subscription watch : byId.values()) {
-        if (watch.createdAtProgress < progressAnswers || watch.createdAtRevision < revision) {
-          watch.onProgress(revision);
-        }
-      }
-    }
-
-    /** Progress keeps the revision of a quiet watch ahead of compactions. */
-    private void askVersion() {
-      if (stream.exchange == null) {
-        return;
-      }
-      stream.exchange.connection.start(
-          Rpc.STATUS,
-          StatusRequest.getDefaultInstance(),
-          stream.token,
-          new Exchange.Observer<>() {
-            @Override
-            public void onMessage(StatusResponse status) {
-              if (ordersProgress(status.getVersion())) {
-                scheduleProgress();
-              }
-            }
-
-            @Override
-            public void onEnd(@Nullable Throwable failure, boolean sent) {
-              // Only versions that are new enough ask for a permission here.
-              if (StatusException.is(failure, EtcdError.PERMISSION_DENIED)) {
-                scheduleProgress();
-              }
-            }
-          });
-    }
-
-    private void scheduleProgress() {
-      if (channel == this) {
-        cancelProgress =
-            transport.loop.schedule(
-                transport.settings.watchProgressNs,
-                () -> {
-                  progressRequests++;
-                  stream.sendNow(
-                      WatchRequest.newBuilder()
-                          .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                          .build());
-                  scheduleProgress();
-                });
-      }
-    }
-
-    @Override
-    public void onEnd(@Nullable MooringException error) {
-      close();
-      lastError = error;
-      boolean newToken =
-          stream.lastFailure != null
-              && stream.lastFailure.remedy() == Failure.Remedy.NEW_TOKEN
-              && transport.settings.user != null;
-      if (error == null
-          || error.reason() == Reason.UNAVAILABLE
-          || error.reason() == Reason.REFUSED
-          || newToken) {
-        reopenLater();
-      } else {
-        attached().forEach(watch -> watch.fail(error));
-      }
-    }
   }
 }

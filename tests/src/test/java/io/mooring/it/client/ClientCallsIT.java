@@ -18,6 +18,7 @@ import io.mooring.client.Compare;
 import io.mooring.client.Delete;
 import io.mooring.client.DeleteResult;
 import io.mooring.client.Get;
+import io.mooring.client.Hold;
 import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.Lease;
@@ -283,6 +284,50 @@ class ClientCallsIT {
       assertThat(recorder.updates).hasSize(1);
     }
     fails(Reason.INVALID_REQUEST, client.put("/large/0", "x".repeat(3 << 20)));
+  }
+
+  @Test
+  void aRevisionThatIsTooLargeEndsOnlyItsOwnWatch() {
+    String value = "x".repeat(40_000);
+    Recorder plain = new Recorder();
+    Recorder other = new Recorder();
+    try (MooringClient small = builder().maxResponseBytes(100_000).build()) {
+      Hold hold = small.blocking().acquire(small.lock("/limit/lock"));
+      await(small.watch(Watch.key("/limit/other"), other).ready());
+      PrefixCache<String> cache = small.cache("/limit/log/", Codec.STRING);
+      await(cache.ready());
+      long first = store.put("/limit/log/0", value).revision();
+      IntStream.range(1, 5).forEach(i -> store.put("/limit/log/" + i, value));
+      store.execute(
+          Txn.of(
+              Put.of("/limit/log/a", value),
+              Put.of("/limit/log/b", value),
+              Put.of("/limit/log/c", value)));
+
+      small.watch(Watch.prefix("/limit/log/").fromRevision(first), plain);
+
+      fails(Reason.LIMIT_EXCEEDED, plain.end);
+      assertThat(plain.events()).hasSize(5);
+      store.put("/limit/other", "1");
+      assertThat(other.await(1)).containsExactly("/limit/other=1");
+      until(() -> cache.snapshot().size() == 8);
+      assertThat(hold.isHeld()).isTrue();
+    }
+  }
+
+  @Test
+  void aRequestThatIsTooLargeEndsOnlyItsOwnWatch() {
+    Recorder large = new Recorder();
+    Recorder other = new Recorder();
+    try (Watcher watcher = client.watch(Watch.key("/modest"), other)) {
+      await(watcher.ready());
+
+      client.watch(Watch.key("k".repeat(3 << 20)), large);
+
+      fails(Reason.INVALID_REQUEST, large.end);
+      store.put("/modest", "1");
+      assertThat(other.await(1)).containsExactly("/modest=1");
+    }
   }
 
   @Test

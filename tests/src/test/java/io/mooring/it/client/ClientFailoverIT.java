@@ -20,6 +20,7 @@ import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Op;
 import io.mooring.client.PrefixCache;
 import io.mooring.client.Put;
+import io.mooring.client.PutResult;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.Session;
@@ -30,15 +31,12 @@ import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
 import io.mooring.client.internal.Internals;
 import io.mooring.it.client.Clients.Recorder;
-import io.mooring.testing.TestNode;
-import io.mooring.testing.Tools;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringExtension;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +48,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -295,28 +292,6 @@ class ClientFailoverIT {
   }
 
   @Test
-  @SuppressWarnings("try") // a member is only kept open
-  void aWatchNoticesAStoreThatHasGoneBack(@TempDir Path directory) {
-    String url = "http://127.0.0.1:" + Tools.freePort();
-    String listen = "--listen-client-urls=" + url;
-    Recorder plain = new Recorder();
-    try (MooringClient client =
-        MooringClient.builder().endpoints(url).timeout(Clients.LIMIT).build()) {
-      PrefixCache<String> cache = client.cache("/r/", Codec.STRING);
-      try (TestNode unused = TestNode.start(directory.resolve("old"), "memory", listen)) {
-        await(client.watch(Watch.prefix("/r/"), plain).ready());
-        await(client.put("/r/a", "1"));
-        plain.await(1);
-        until(() -> cache.get("/r/a").isPresent());
-      }
-      try (TestNode unused = TestNode.start(directory.resolve("new"), "memory", listen)) {
-        assertThat(fails(Reason.COMPACTED, plain.end)).hasMessageContaining("another history");
-        until(() -> cache.snapshot().isEmpty());
-      }
-    }
-  }
-
-  @Test
   void aSessionThatNobodyWaitsForIsClosed() {
     ClusterMember only = cluster.followers().get(0);
     try (MooringClient client = Clients.builder(only).discoverMembers(false).build()) {
@@ -366,37 +341,45 @@ class ClientFailoverIT {
   }
 
   @Test
-  void droppedProgressRequestsDoNotHoldBackLaterWatches() {
+  void aWatchFromAFutureRevisionHoldsBackNoOther() {
     ClientBuilder builder = atFollower();
     Internals.settings(builder).watchProgressNs = Duration.ofMillis(20).toNanos();
-    ClientBuilder clockBuilder = atFollower();
-    Internals.settings(clockBuilder).watchProgressNs = Duration.ofMillis(20).toNanos();
-    try (MooringClient client = builder.build();
-        MooringClient clock = clockBuilder.build()) {
-      // A member answers no request on a stream with a watch that starts in the future.
-      Watcher future = client.watch(Watch.key("/f").fromRevision(1_000_000), update -> {});
-      Watcher ticking = clock.watch(Watch.key("/quiet"), update -> {});
-      await(future.ready());
-      await(ticking.ready());
-      for (int i = 0; i < 50; i++) {
-        tick(clock, ticking);
-      }
-      Watcher later = client.watch(Watch.key("/quiet"), update -> {});
-      await(later.ready());
-      future.close();
+    Recorder recorder = new Recorder();
+    try (MooringClient client = builder.build()) {
+      long now = await(client.put("/f", "0")).revision();
+      await(client.watch(Watch.key("/f").fromRevision(now + 3), recorder).ready());
+      Watcher quiet = client.watch(Watch.key("/quiet"), update -> {});
+      await(quiet.ready());
 
-      long before = later.revision();
-      for (int i = 0; i < 25 && later.revision() == before; i++) {
-        tick(clock, ticking);
-      }
-      assertThat(later.revision()).isGreaterThan(before);
+      await(client.put("/f", "1"));
+      until(() -> quiet.revision() > now);
+      await(client.put("/f", "2"));
+      await(client.put("/f", "3"));
+      assertThat(recorder.await(1)).containsExactly("/f=3");
     }
   }
 
-  /** Writes a key, and waits for the next answer to a progress request. */
-  private static void tick(MooringClient client, Watcher quiet) {
-    long revision = await(client.put("/busy", "")).revision();
-    until(() -> quiet.revision() >= revision);
+  @Test
+  void theKeysOfABurstAreDeletedEvenIfItsWritesWereRepeated() {
+    ClusterMember member = cluster.followers().get(0);
+    ClientBuilder builder =
+        Clients.builder(member).discoverMembers(false).sessionTtl(Duration.ofMinutes(10));
+    Internals.settings(builder).slotReviewNs = Duration.ofMillis(100).toNanos();
+    Get slots = Get.prefix("/mooring/clients/").countOnly();
+    try (MooringClient client = builder.build();
+        MooringClient other = atLeader()) {
+      Session session = await(client.session());
+      member.dropResponses();
+      List<CompletableFuture<PutResult>> burst =
+          Stream.generate(() -> client.executeOnce(Put.of("/b", ""))).limit(200).toList();
+      until(() -> await(other.get("/b")).isPresent());
+      member.dropConnections();
+      burst.forEach(BlockingClient::await);
+
+      until(() -> await(other.execute(slots)).count() <= 64);
+      assertThat(other.blocking().get("/b").orElseThrow().version()).isEqualTo(200);
+      assertThat(await(other.leases().list())).containsExactly(session.leaseId());
+    }
   }
 
   @Test

@@ -1,0 +1,134 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lends the keys of {@link ExactlyOnce} to writes. On the event loop.
+ *
+ * <p>A slot must not be deleted while its lease exists: its first write asks that the key is
+ * absent, so a late copy of that write would succeed again. So only a few slots are on the shared
+ * session. A burst gets a lease of its own, which is revoked when most of its slots are idle.
+ */
+final class Slots {
+
+  private static final int SESSION_SLOTS = 64;
+
+  static final class Slot {
+    final KeptLease lease;
+    final ByteString key;
+
+    /** 0 before the first write. */
+    long modRevision;
+
+    private final Pool pool;
+
+    private Slot(Pool pool, ByteString key) {
+      this.pool = pool;
+      this.lease = pool.lease;
+      this.key = key;
+    }
+
+    /** Returns the slot for the next write. */
+    void release(long lastRevision) {
+      modRevision = lastRevision;
+      pool.idle.push(this);
+      pool.onReturned();
+    }
+
+    /** Gives up a slot whose state is unknown. Its key goes with the lease. */
+    void discard() {
+      pool.onReturned();
+    }
+  }
+
+  private final Transport transport;
+  private final LeaseKeeper keeper;
+  private @Nullable Pool ofSession;
+  private @Nullable CompletableFuture<Pool> ofBurst;
+
+  Slots(Transport transport, LeaseKeeper keeper) {
+    this.transport = transport;
+    this.keeper = keeper;
+  }
+
+  /** Returns a slot, which the caller must release or discard. */
+  CompletableFuture<Slot> take() {
+    return keeper.sharedNow().thenCompose(this::choosePool).thenApply(Pool::take);
+  }
+
+  private CompletableFuture<Pool> choosePool(KeptLease session) {
+    Pool shared = ofSession != null && ofSession.lease == session ? ofSession : new Pool(session);
+    ofSession = shared;
+    if (shared.lent < SESSION_SLOTS) {
+      return CompletableFuture.completedFuture(shared);
+    }
+    if (ofBurst == null
+        || ofBurst.isCompletedExceptionally()
+        || (ofBurst.isDone() && !ofBurst.join().isOpen())) {
+      ofBurst =
+          keeper
+              .open(transport.settings.sessionTtlSeconds)
+              .thenApply(lease -> new Pool(lease).reviewLater());
+    }
+    return ofBurst.exceptionally(noLease -> shared);
+  }
+
+  /** The slots of one lease. */
+  private final class Pool {
+    final KeptLease lease;
+    final ArrayDeque<Slot> idle = new ArrayDeque<>();
+    long created;
+    int lent;
+
+    /** The most slots that were lent at once since the last review. */
+    int peak;
+
+    boolean draining;
+
+    Pool(KeptLease lease) {
+      this.lease = lease;
+    }
+
+    boolean isOpen() {
+      return !draining && !lease.state().isFinal();
+    }
+
+    Slot take() {
+      peak = Math.max(peak, ++lent);
+      if (!idle.isEmpty()) {
+        return idle.pop();
+      }
+      String name = Long.toHexString(lease.id()) + "/" + created++;
+      return new Slot(this, transport.settings.slotPrefix.concat(ByteString.copyFromUtf8(name)));
+    }
+
+    void onReturned() {
+      lent--;
+      closeIfDrained();
+    }
+
+    Pool reviewLater() {
+      transport.loop.schedule(transport.settings.slotReviewNs, this::review);
+      return this;
+    }
+
+    private void review() {
+      draining = 2L * peak <= created;
+      peak = lent;
+      if (isOpen()) {
+        reviewLater();
+      } else {
+        closeIfDrained();
+      }
+    }
+
+    private void closeIfDrained() {
+      if (draining && lent == 0) {
+        lease.closeNow();
+      }
+    }
+  }
+}

@@ -1,0 +1,168 @@
+package io.mooring.client.internal;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.ResponseOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices that the store has lost history that this client has seen, as after a restore, and tells
+ * everything that relies on that history. On the event loop.
+ *
+ * <p>No header says so: a restored store may keep its cluster id and its term, and soon passes the
+ * old revision. But it cannot be replaced without an interruption of the client's connection or
+ * stream. After each, this class looks for the client's last write, since a restore that has undone
+ * any of its writes has undone that one. Each watch verifies its own range, and reports here.
+ */
+final class StoreHistory {
+
+  static final String REPLACED = "the store has been replaced by one with another history";
+
+  private static final System.Logger LOG = System.getLogger(StoreHistory.class.getName());
+
+  private record Write(ByteString key, long revision, boolean deleted) {}
+
+  private final Transport transport;
+  private final List<Runnable> listeners = new ArrayList<>();
+  private long interruptions;
+  private long replacements;
+  private @Nullable Write lastWrite;
+  private boolean verifying;
+
+  StoreHistory(Transport transport) {
+    this.transport = transport;
+  }
+
+  /** Adds a listener, before the client's first call. */
+  void onReplaced(Runnable listener) {
+    listeners.add(listener);
+  }
+
+  /** While this count stays the same, the client talks to the same store. */
+  long interruptions() {
+    return interruptions;
+  }
+
+  /** Records the response to a write. */
+  void onWritten(MessageLite request, MessageLite response) {
+    if (request instanceof PutRequest put && response instanceof PutResponse done) {
+      lastWrite = new Write(put.getKey(), done.getHeader().getRevision(), false);
+    } else if (request instanceof DeleteRangeRequest delete
+        && response instanceof DeleteRangeResponse done) {
+      onDeleted(delete, done, done.getHeader().getRevision());
+    } else if (request instanceof TxnRequest txn && response instanceof TxnResponse done) {
+      onCommitted(txn, done, done.getHeader().getRevision());
+    }
+  }
+
+  private void onDeleted(DeleteRangeRequest delete, DeleteRangeResponse done, long revision) {
+    if (delete.getRangeEnd().isEmpty() && done.getDeleted() == 1) {
+      lastWrite = new Write(delete.getKey(), revision, true);
+    }
+  }
+
+  private void onCommitted(TxnRequest txn, TxnResponse done, long revision) {
+    List<RequestOp> branch = done.getSucceeded() ? txn.getSuccessList() : txn.getFailureList();
+    for (int i = 0; i < Math.min(branch.size(), done.getResponsesCount()); i++) {
+      RequestOp op = branch.get(i);
+      ResponseOp result = done.getResponses(i);
+      switch (op.getRequestCase()) {
+        case REQUEST_PUT -> lastWrite = new Write(op.getRequestPut().getKey(), revision, false);
+        case REQUEST_DELETE_RANGE ->
+            onDeleted(op.getRequestDeleteRange(), result.getResponseDeleteRange(), revision);
+        case REQUEST_TXN -> onCommitted(op.getRequestTxn(), result.getResponseTxn(), revision);
+        default -> {}
+      }
+    }
+  }
+
+  /** Records that the next response may come from another store. */
+  void onInterrupted() {
+    interruptions++;
+    if (lastWrite != null && !verifying) {
+      verifying = true;
+      verify(lastWrite, 0);
+    }
+  }
+
+  private void verify(Write write, int failures) {
+    var unused =
+        judge(isInHistory(write).exceptionallyCompose(error -> mayBeInCompacted(write, error)))
+            .whenComplete(
+                (same, error) -> {
+                  verifying = error != null && Failure.isUnanswered(error);
+                  if (verifying) {
+                    transport.loop.schedule(
+                        Backoff.delayNs(failures + 1), () -> verify(write, failures + 1));
+                  }
+                });
+  }
+
+  private CompletableFuture<Boolean> isInHistory(Write write) {
+    if (!write.deleted) {
+      return test(write.key, write.revision, mod -> mod == write.revision);
+    }
+    return test(write.key, write.revision - 1, mod -> mod != 0)
+        .thenCombine(test(write.key, write.revision, mod -> mod == 0), Boolean::logicalAnd);
+  }
+
+  /** Without the history, only a version from before the write proves its loss. */
+  private CompletableFuture<Boolean> mayBeInCompacted(Write write, Throwable error) {
+    return StatusException.is(error, EtcdError.COMPACTED)
+        ? test(write.key, 0, mod -> mod == 0 || mod >= write.revision)
+        : CompletableFuture.failedFuture(error);
+  }
+
+  /** Tests the mod revision of a key, which is 0 if the key is absent. */
+  private CompletableFuture<Boolean> test(ByteString key, long revision, LongPredicate expected) {
+    RangeRequest read =
+        RangeRequest.newBuilder().setKey(key).setRevision(revision).setKeysOnly(true).build();
+    return transport.send(
+        new Call<>(
+            Rpc.RANGE,
+            read,
+            found ->
+                expected.test(found.getKvsCount() == 0 ? 0 : found.getKvs(0).getModRevision())));
+  }
+
+  /**
+   * Tells the listeners if a linearizable read of the past disagrees with what the client has seen,
+   * or finds that its revision does not exist yet.
+   *
+   * @return whether the history is the same, after the listeners have run; it fails if the read has
+   *     failed otherwise
+   */
+  CompletableFuture<Boolean> judge(CompletableFuture<Boolean> agrees) {
+    long known = replacements;
+    return agrees
+        .exceptionallyCompose(
+            error ->
+                StatusException.is(error, EtcdError.FUTURE_REVISION)
+                    ? CompletableFuture.completedFuture(false)
+                    : CompletableFuture.failedFuture(error))
+        .thenApply(
+            same -> {
+              // Many reads find one replacement, and what has begun since the first is valid.
+              if (!same && known == replacements) {
+                replacements++;
+                lastWrite = null;
+                LOG.log(System.Logger.Level.WARNING, REPLACED);
+                listeners.forEach(Runnable::run);
+              }
+              return same;
+            });
+  }
+}
