@@ -18,7 +18,9 @@ public enum MooringError {
   /** Temporary files do not fit the disk. The details begin with their directory. */
   NO_TEMPORARY_SPACE("mooring: too little space in "),
   /** A message exceeds the member's limit. The text is that of gRPC for Go, so etcd has it too. */
-  MESSAGE_TOO_LARGE("grpc: received message ");
+  MESSAGE_TOO_LARGE("grpc: received message larger than max"),
+  /** A compressed message exceeds that limit once it is decompressed. */
+  DECOMPRESSED_TOO_LARGE("grpc: received message after decompression larger than max");
 
   private final String text;
 

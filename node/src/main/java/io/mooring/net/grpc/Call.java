@@ -156,7 +156,7 @@ public abstract class Call<Q extends MessageLite> {
   public final void refuseSize(long messageBytes) {
     refuseMessage(
         MooringError.MESSAGE_TOO_LARGE.error(
-            "larger than max (" + messageBytes + " vs. " + calls.maxMessageBytes() + ")"));
+            " (" + messageBytes + " vs. " + calls.maxMessageBytes() + ")"));
   }
 
   /** Reports that the client has sent its last request message. It may still read replies. */

@@ -61,8 +61,8 @@ final class Codec {
     try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
       byte[] all = in.readNBytes(maxBytes + 1);
       if (all.length > maxBytes) {
-        throw MooringError.MESSAGE_TOO_LARGE
-            .error("after decompression larger than max (" + all.length + " vs. " + maxBytes + ")")
+        throw MooringError.DECOMPRESSED_TOO_LARGE
+            .error(" (" + all.length + " vs. " + maxBytes + ")")
             .exception();
       }
       return all;
