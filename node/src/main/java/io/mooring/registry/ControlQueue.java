@@ -1,8 +1,9 @@
 package io.mooring.registry;
 
-import java.util.Iterator;
-import java.util.LinkedHashSet;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,35 +12,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControlQueue {
 
-  private final Set<ControlTarget> targets = new LinkedHashSet<>();
+  private final Queue<ControlTarget> order = new ConcurrentLinkedQueue<>();
+  private final Set<ControlTarget> queued = ConcurrentHashMap.newKeySet();
   private volatile Runnable listener = () -> {};
 
-  /** Sets what runs when the queue stops being empty. It must return at once. */
+  /** Sets what runs after an instance was added. It must return at once. */
   public void setListener(Runnable listener) {
     this.listener = listener;
   }
 
   /** Adds an instance at the end, unless it is in the queue. */
   public void add(ControlTarget target) {
-    boolean first;
-    synchronized (targets) {
-      first = targets.add(target) && targets.size() == 1;
-    }
-    if (first) {
+    if (queued.add(target)) {
+      order.add(target);
       listener.run();
     }
   }
 
-  /** Removes the first instance; null if there is none. */
+  /** Removes the first instance; null if there is none. The caller reads its keys afterwards. */
   public @Nullable ControlTarget poll() {
-    synchronized (targets) {
-      Iterator<ControlTarget> all = targets.iterator();
-      if (!all.hasNext()) {
-        return null;
-      }
-      ControlTarget first = all.next();
-      all.remove();
-      return first;
+    ControlTarget first = order.poll();
+    if (first != null) {
+      queued.remove(first);
     }
+    return first;
   }
 }
