@@ -2,10 +2,14 @@ package io.mooring.member;
 
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.base.Histogram;
 import io.mooring.eventloop.FatalHandler;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Passes the events of the engine's background work on to the apply driver. The engine is opened
@@ -13,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class EngineEvents implements EngineListener {
 
+  private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
+
   private final FatalHandler fatal;
+  private final AtomicInteger loggedFormat = new AtomicInteger();
   private final Histogram writesNs = Histogram.doubling(1_000_000, 14);
   private volatile @Nullable ApplyDriver apply;
 
@@ -31,12 +38,32 @@ final class EngineEvents implements EngineListener {
     return writesNs;
   }
 
+  /** Logs the format of the store, unless the log has it already. Any thread. */
+  void logFormat(MvccEngine engine) {
+    int format = engine.format();
+    int before = loggedFormat.getAndSet(format);
+    if (format == before) {
+      return;
+    }
+    if (before == 0) {
+      LOG.info("storage engine {}: the store has format {}", engine.name(), format);
+    } else {
+      LOG.info(
+          "storage engine {}: the store has changed from format {} to format {}; only a release"
+              + " that knows this format can open it (see docs/engines.md)",
+          engine.name(),
+          before,
+          format);
+    }
+  }
+
   @Override
   public void wrote(long tookNs) {
     writesNs.record(tookNs);
     ApplyDriver driver = apply;
     if (driver != null) {
       driver.wrote();
+      logFormat(driver.view().engine());
     }
   }
 

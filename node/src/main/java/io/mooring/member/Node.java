@@ -127,6 +127,7 @@ public final class Node implements AutoCloseable {
       throw e;
     }
     checked.accept(core);
+    storage.engineEvents().logFormat(storage.engine());
     return new Assembly(core, tokenKeys).start();
   }
 

@@ -144,6 +144,10 @@ public final class StoreMetrics {
         "etcd_debugging_mvcc_db_compaction_keys_total",
         "Versions that compaction has removed.",
         () -> view.get().engine().stats().removedVersions());
+    metrics.gauge(
+        "mooring_engine_format",
+        "Version of the format of the engine's files; 0 if the engine does not tell.",
+        () -> view.get().engine().format());
     figure(
         "mooring_engine_backlog_entries",
         "Commits that the engine has not written yet.",

@@ -89,6 +89,15 @@ public interface MvccEngine extends AutoCloseable {
    */
   void releaseSpace(long freeBytes);
 
+  /**
+   * The version of the format in which the data is stored now, in the engine's own numbering; 0 if
+   * the engine does not tell. The member logs it at the start, and after {@link
+   * EngineListener#wrote} if it has changed. Never blocks.
+   */
+  default int format() {
+    return 0;
+  }
+
   /** Statistics for operators. Never blocks. */
   EngineStats stats();
 

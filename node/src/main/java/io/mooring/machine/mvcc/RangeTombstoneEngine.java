@@ -162,6 +162,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
     return base.fallbackIndex();
   }
 
+  @Override
+  public int format() {
+    return base.format();
+  }
+
   /** A read that walks past the keys of a revoked lease is too long for an event loop. */
   @Override
   public boolean heapResident() {

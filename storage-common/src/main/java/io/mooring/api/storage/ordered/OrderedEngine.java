@@ -505,6 +505,11 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   @Override
+  public int format() {
+    return writer.format();
+  }
+
+  @Override
   public EngineStats stats() {
     OrderedStore.Sizes sizes = closed.get() ? new OrderedStore.Sizes(0, 0, 0, 0) : store.sizes();
     long notDurableBytes = backlog.notDurableBytes();

@@ -160,7 +160,7 @@ final class StoreMeta {
     int bytes = FIXED_BYTES + Integer.BYTES + passPosition.length;
     bytes += lastPassCheckpoints.storedBytes() + checkpoints.storedBytes() + Long.BYTES;
     ByteBuffer out = codec.buffer(bytes);
-    out.putInt(0).putInt(separating ? FORMAT_VERSION : INLINE_FORMAT_VERSION);
+    out.putInt(0).putInt(format());
     for (long number : numbers()) {
       out.putLong(number);
     }
@@ -173,6 +173,11 @@ final class StoreMeta {
     out.flip();
     out.putInt(0, checksum(out));
     txn.put(Space.META, KEY, out);
+  }
+
+  /** The version of the format that the store has once this record is written. */
+  int format() {
+    return separating ? FORMAT_VERSION : INLINE_FORMAT_VERSION;
   }
 
   /** Reads the record of a store, or creates that of an empty store. Refuses other formats. */

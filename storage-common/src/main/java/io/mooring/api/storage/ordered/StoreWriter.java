@@ -64,6 +64,7 @@ final class StoreWriter {
   private volatile long removedVersions;
   private volatile long highestDead;
   private volatile long overlayBytes;
+  private volatile int format;
 
   /**
    * Creates a writer.
@@ -99,12 +100,18 @@ final class StoreWriter {
     reclaimedBytes = meta.reclaimedBytes;
     highestDead = meta.highestDead;
     writtenIndex = meta.appliedIndex;
+    format = meta.format();
     overlayBytes = merger.unmergedBytes();
     thread = ownThread ? new Thread(this::run, engine.name() + "-writer") : null;
   }
 
   private long freeBytes() {
     return new File(config.directory().toString()).getUsableSpace();
+  }
+
+  /** The format of the store, as of its last transaction. */
+  int format() {
+    return format;
   }
 
   void start() {
@@ -223,6 +230,7 @@ final class StoreWriter {
     }
     long tookNs = clock.getAsLong() - startNs;
     adapt(tookNs);
+    format = meta.format();
     overlayBytes = merger.unmergedBytes();
     reclaimedBytes = meta.reclaimedBytes;
     removedVersions = compactor.removedVersions();
