@@ -17,7 +17,10 @@ public enum Release {
   FIRST_FORMAT("a24b5fe"),
 
   /** The first whose backups stay readable, and whose members work with all later ones. */
-  FIRST_PROTOCOL("a915225d");
+  FIRST_PROTOCOL("a915225d"),
+
+  /** The first that can separate values from their keys, in format 3 of the engines. */
+  SEPARATE_VALUES("fd4ad8f6");
 
   private final String commit;
 

@@ -20,13 +20,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Members of {@link Release#FIRST_PROTOCOL} and of this build work in one cluster. */
+/** Members of this build work in one cluster with those of each release since the protocol. */
 @Tag("long")
 class RollingUpgradeIT {
 
@@ -40,9 +40,11 @@ class RollingUpgradeIT {
   @TempDir Path temp;
 
   /** One member at a time, as docs/production.md describes, and then back. */
-  @Test
-  void clientsKeepWritingWhileMembersChangeTheirVersion(TestReporter reporter) {
-    List<Program> previous = Stream.of("lmdb", "rocksdb", "memory").map(this::previous).toList();
+  @ParameterizedTest
+  @EnumSource(names = {"FIRST_PROTOCOL", "SEPARATE_VALUES"})
+  void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {
+    List<Program> previous =
+        Stream.of("lmdb", "rocksdb", "memory").map(engine -> previous(release, engine)).toList();
     long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
       try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
@@ -66,9 +68,12 @@ class RollingUpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void eachVersionLoadsTheSnapshotOfTheOther(boolean previousSends) {
-    Program previous = previous("lmdb", NO_HELD_LOG);
+  @CsvSource({
+    "FIRST_PROTOCOL, false", "FIRST_PROTOCOL, true",
+    "SEPARATE_VALUES, false", "SEPARATE_VALUES, true"
+  })
+  void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
+    Program previous = previous(release, "lmdb", NO_HELD_LOG);
     Program present = Program.mooring("lmdb", NO_HELD_LOG);
     Program sender = previousSends ? previous : present;
     List<Program> programs = List.of(sender, sender, previousSends ? present : previous);
@@ -105,8 +110,8 @@ class RollingUpgradeIT {
             });
   }
 
-  private Program previous(String engine, String... flags) {
-    List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command(temp));
+  private Program previous(Release release, String engine, String... flags) {
+    List<String> command = new ArrayList<>(release.command(temp));
     command.add("--storage-engine=" + engine);
     command.addAll(List.of(flags));
     return new Program("previous-" + engine, command);

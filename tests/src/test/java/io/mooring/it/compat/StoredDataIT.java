@@ -33,8 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +50,7 @@ class StoredDataIT {
   private static final int WRITES = 120;
   private static final int REVISION_STEP = 10;
   private static final String PASSWORD = "secret";
+  private static final String SEPARATE = "--engine-option=value-layout=separate";
 
   @TempDir Path temp;
   private final Random random = new Random(1);
@@ -60,12 +61,21 @@ class StoredDataIT {
 
   @ParameterizedTest
   @CsvSource({
-    "FIRST_FORMAT, lmdb", "FIRST_FORMAT, rocksdb", "FIRST_FORMAT, memory",
-    "FIRST_PROTOCOL, lmdb", "FIRST_PROTOCOL, rocksdb", "FIRST_PROTOCOL, memory"
+    "FIRST_FORMAT, lmdb, 2,",
+    "FIRST_FORMAT, rocksdb, 2,",
+    "FIRST_FORMAT, memory, 0,",
+    "FIRST_PROTOCOL, lmdb, 2,",
+    "FIRST_PROTOCOL, rocksdb, 2,",
+    "FIRST_PROTOCOL, memory, 0,",
+    "SEPARATE_VALUES, lmdb, 2,",
+    "SEPARATE_VALUES, rocksdb, 2,",
+    "SEPARATE_VALUES, memory, 0,",
+    "SEPARATE_VALUES, lmdb, 3, " + SEPARATE,
+    "SEPARATE_VALUES, rocksdb, 3, " + SEPARATE
   })
-  void aDataDirectoryOpensWhole(Release release, String engine) {
-    List<String> old = release.command(temp);
-    List<String> present = ServerProcess.javaCommand();
+  void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
+    List<String> old = with(release.command(temp), flag);
+    List<String> present = with(ServerProcess.javaCommand(), flag);
     Path data = temp.resolve("data");
     // After a stop the engine has the data, and after a kill the log has the rest.
     try (ServerProcess server = start(old, data, engine);
@@ -85,10 +95,13 @@ class StoredDataIT {
 
     // A rolling upgrade may be taken back, so the release must read what this build adds.
     List<List<String>> successors =
-        release == Release.FIRST_PROTOCOL ? List.of(present, old) : List.of(present, present);
+        release == Release.FIRST_FORMAT ? List.of(present, present) : List.of(present, old);
     for (List<String> program : successors) {
       try (ServerProcess server = start(program, data, engine);
           RawClient client = new RawClient(clientPort)) {
+        if (format != 0 && program.equals(present)) {
+          server.awaitOutput("the store has format " + format);
+        }
         assertThat(identity(client)).isEqualTo(answers.remove("identity"));
         assertThat(answers(client)).isEqualTo(answers);
         write(client);
@@ -104,8 +117,7 @@ class StoredDataIT {
   @CsvSource({"FIRST_FORMAT, lmdb", "FIRST_PROTOCOL, rocksdb"})
   void aDataDirectoryMigratesToSeparateValues(Release release, String engine) {
     List<String> old = release.command(temp);
-    List<String> separating = new ArrayList<>(ServerProcess.javaCommand());
-    separating.add("--engine-option=value-layout=separate");
+    List<String> separating = with(ServerProcess.javaCommand(), SEPARATE);
     Path data = temp.resolve("data");
     Map<String, Object> answers = null;
     for (List<String> program : List.of(old, separating, separating)) {
@@ -133,15 +145,16 @@ class StoredDataIT {
     }
   }
 
-  @Test
-  void usersAndABackupOpenWhole() {
-    List<String> old = Release.FIRST_PROTOCOL.command(temp);
+  @ParameterizedTest
+  @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE})
+  void usersAndABackupOpenWhole(Release release, String flag) {
+    List<String> old = release.command(temp);
     List<String> present = ServerProcess.javaCommand();
     Path data = temp.resolve("data");
     Path restored = temp.resolve("restored");
     String backup = temp.resolve("backup.db").toString();
     Map<String, Object> answers;
-    try (ServerProcess server = start(old, data, "lmdb");
+    try (ServerProcess server = start(with(old, flag), data, "lmdb");
         RawClient client = new RawClient(server.clientPort())) {
       write(client);
       AuthRoleAddRequest role = AuthRoleAddRequest.newBuilder().setName("reader").build();
@@ -242,6 +255,11 @@ class StoredDataIT {
             .setRevision(revision)
             .build();
     return client.call("etcdserverpb.KV/Range", all, RangeResponse.getDefaultInstance());
+  }
+
+  /** Adds a flag, unless it is null. */
+  private static List<String> with(List<String> program, String flag) {
+    return Stream.concat(program.stream(), Stream.ofNullable(flag)).toList();
   }
 
   private ServerProcess start(List<String> program, Path data, String engine) {
