@@ -2,6 +2,7 @@ package io.mooring.server;
 
 import io.mooring.base.StartException;
 import io.mooring.cli.Commands;
+import io.mooring.cli.cluster.LocalCluster;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
@@ -75,9 +76,9 @@ public final class Main {
   }
 
   private static int command(String... args) {
+    CommandProcess host = new CommandProcess(() -> LocalCluster.defaultEndpoints(Path.of("")));
     Invocation invocation =
-        new Invocation(
-            System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), new CommandProcess());
+        new Invocation(System.in, OUT, ERR, System.getenv(), Clock.systemUTC(), host);
     try (NativeLibraries unpacked = NativeLibraries.unpackPrivately(Path.of(""))) {
       return Commands.run(List.of(args), invocation);
     }

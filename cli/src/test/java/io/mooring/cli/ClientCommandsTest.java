@@ -187,6 +187,16 @@ class ClientCommandsTest {
   }
 
   @Test
+  void withoutEndpointsACommandUsesTheSurvivorsOfALocalCluster() {
+    String dead = "127.0.0.1:" + Tools.freePort();
+    Terminal local = new Terminal().beside(dead + "," + endpoint);
+    assertThat(local.output("put survivor 1")).isEqualTo("OK\n");
+    assertThat(local.output("del survivor")).isEqualTo("1\n");
+    assertThatThrownBy(() -> local.run("get survivor --endpoints " + dead))
+        .hasMessage("http://" + dead + ": connection refused");
+  }
+
+  @Test
   void aWriteOfUnknownOutcomeHasItsOwnExitCodeAndIsNotRepeated() throws Exception {
     AtomicInteger puts = new AtomicInteger();
     try (WireFixture member =

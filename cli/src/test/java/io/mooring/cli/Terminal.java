@@ -13,6 +13,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Runs commands in the process of a test, and keeps what they print. Their exceptions pass. */
 public final class Terminal {
@@ -31,6 +32,18 @@ public final class Terminal {
           @Override
           public boolean writesTerminal() {
             return true;
+          }
+        };
+    return this;
+  }
+
+  /** Lets the commands find a local cluster with these endpoints. */
+  public Terminal beside(String endpoints) {
+    host =
+        new Invocation.Host() {
+          @Override
+          public Optional<String> defaultEndpoints() {
+            return Optional.of(endpoints);
           }
         };
     return this;

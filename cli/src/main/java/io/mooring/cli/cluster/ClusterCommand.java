@@ -38,7 +38,7 @@ public final class ClusterCommand {
         order = 10,
         paramLabel = "DIRECTORY",
         description = "data and logs of all members [default.cluster]")
-    private Path directory = Path.of("default.cluster");
+    private Path directory = LocalCluster.DEFAULT_DIRECTORY;
 
     Path directory() {
       return directory.toAbsolutePath().normalize();
@@ -60,24 +60,34 @@ public final class ClusterCommand {
 
     @Override
     public int run(Invocation invocation) {
-      new ClusterControl(loadOrCreate(), invocation).start();
+      LocalCluster wanted = options.cluster(directory());
+      LocalCluster existing =
+          LocalCluster.exists(directory()) ? LocalCluster.load(directory()) : null;
+      LocalCluster cluster = existing == null ? wanted : continued(existing, wanted.flags());
+      new ClusterControl(cluster, invocation).start(existing);
       return 0;
     }
 
-    private LocalCluster loadOrCreate() {
-      LocalCluster wanted = options.cluster(directory());
-      if (!LocalCluster.exists(directory())) {
-        wanted.save();
-        return wanted;
-      }
-      LocalCluster existing = LocalCluster.load(directory());
+    /** A cluster keeps its members and ports. Its flags may be replaced while it is stopped. */
+    private LocalCluster continued(LocalCluster existing, List<String> flags) {
       String difference = options.difference(existing);
       if (difference != null) {
         throw new StartException(
             "cluster: %s holds one %s; stop it and delete that directory for another"
                 .formatted(directory(), difference));
       }
-      return existing;
+      if (flags.isEmpty() || flags.equals(existing.flags())) {
+        return existing;
+      }
+      if (!existing.running().isEmpty()) {
+        throw new StartException(
+            "cluster: the members run with the flags (%s), not (%s); first run: %s"
+                .formatted(
+                    String.join(" ", existing.flags()),
+                    String.join(" ", flags),
+                    existing.control("stop")));
+      }
+      return existing.withFlags(flags);
     }
   }
 

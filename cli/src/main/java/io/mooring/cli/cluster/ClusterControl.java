@@ -1,6 +1,7 @@
 package io.mooring.cli.cluster;
 
 import io.mooring.base.StartException;
+import io.mooring.base.TemporaryDirectory;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.Table;
@@ -8,10 +9,15 @@ import io.mooring.cli.process.Program;
 import io.mooring.client.MemberStatus;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,31 +42,57 @@ final class ClusterControl {
 
   private final LocalCluster cluster;
   private final PrintStream out;
+  private final Map<String, String> environment;
+
+  /** The sizes of the log files before this command started their members. */
+  private final Map<LocalMember, Long> earlierLogBytes = new HashMap<>();
 
   ClusterControl(LocalCluster cluster, Invocation invocation) {
     this.cluster = cluster;
     this.out = invocation.out();
+    this.environment = invocation.environment();
     invocation.host().silenceLog();
   }
 
-  void start() {
-    List<ProcessHandle> started = new ArrayList<>();
+  /**
+   * Saves the cluster, and starts the members that do not run. A start that fails is undone, except
+   * for the log files.
+   *
+   * @param saved what the directory holds so far; null for a new cluster
+   */
+  void start(@Nullable LocalCluster saved) {
+    MemberConfigs configs = MemberConfigs.of(cluster, environment);
+    List<LocalMember> stopped = new ArrayList<>();
     for (LocalMember member : cluster.members()) {
       ProcessHandle running = MemberHandle.find(member);
       if (running == null) {
-        started.add(MemberHandle.start(cluster, member, Program.javaCommand()));
+        configs.checkPorts(member);
+        stopped.add(member);
       } else {
         out.println(member.name() + " runs already as process " + running.pid());
       }
     }
+    List<Path> created =
+        Stream.concat(Stream.of(cluster.file()), configs.directories())
+            .filter(path -> Files.notExists(path, LinkOption.NOFOLLOW_LINKS))
+            .toList();
+    cluster.save();
+    List<ProcessHandle> started = new ArrayList<>();
     try {
+      stopped.forEach(member -> started.add(launch(member)));
       awaitReady(cluster.members());
     } catch (StartException e) {
       stop(started); // half a cluster would occupy the ports and be useless
+      if (saved == null) {
+        created.forEach(ClusterControl::delete);
+      } else {
+        saved.save();
+      }
       throw e;
     }
     show();
     out.println();
+    configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));
     out.println("Try: " + cluster.command("put greeting hello"));
     out.println();
     out.println("For etcdctl in this shell:");
@@ -70,7 +103,7 @@ final class ClusterControl {
   /** Prints the table, and returns whether all members run. */
   boolean status() {
     show();
-    return cluster.members().stream().allMatch(it -> MemberHandle.find(it) != null);
+    return cluster.running().equals(cluster.members());
   }
 
   void stop() {
@@ -94,6 +127,10 @@ final class ClusterControl {
     process.destroyForcibly();
     awaitExit(process);
     out.println(member.name() + " killed");
+    out.println(
+        cluster.hasMajority()
+            ? "The others go on. To bring it back: " + cluster.control("restart " + number)
+            : "No majority runs, so writes and reads fail until: " + cluster.control("start"));
   }
 
   void restart(int number) {
@@ -103,9 +140,30 @@ final class ClusterControl {
       process.destroy();
       awaitExit(process);
     }
-    MemberHandle.start(cluster, member, Program.javaCommand());
+    MemberConfigs.of(cluster, environment).checkPorts(member);
+    launch(member);
+    if (!cluster.hasMajority()) {
+      throw new StartException(
+          "cluster: %s is started, but no majority runs to elect a leader; start the others: %s"
+              .formatted(member.name(), cluster.control("start")));
+    }
     awaitReady(List.of(member));
     show();
+  }
+
+  private ProcessHandle launch(LocalMember member) {
+    earlierLogBytes.put(member, member.logFile().toFile().length());
+    return MemberHandle.start(cluster, member, Program.javaCommand());
+  }
+
+  private static void delete(Path path) {
+    try {
+      if (Files.exists(path)) {
+        TemporaryDirectory.delete(path);
+      }
+    } catch (IOException e) {
+      throw new StartException("cluster: the start has failed, and " + path + " remains: " + e);
+    }
   }
 
   private LocalMember member(int number) {
@@ -139,7 +197,7 @@ final class ClusterControl {
       for (LocalMember member : members) {
         CompletableFuture<Optional<MemberStatus>> status = status(remote, member);
         while (status.getNow(Optional.empty()).filter(it -> it.leaderId() != 0).isEmpty()) {
-          members.forEach(ClusterControl::checkRunning);
+          members.forEach(this::checkRunning);
           if (System.nanoTime() - deadlineNs > 0) {
             throw new StartException(
                 "cluster: no leader within a minute; see the log files in " + cluster.directory());
@@ -152,16 +210,18 @@ final class ClusterControl {
     }
   }
 
-  private static void checkRunning(LocalMember member) {
+  private void checkRunning(LocalMember member) {
     if (MemberHandle.find(member) == null) {
       throw new StartException(
           "cluster: " + member.name() + " has ended; its log says:\n" + tail(member));
     }
   }
 
-  private static String tail(LocalMember member) {
-    try {
-      List<String> lines = Files.readAllLines(member.logFile());
+  /** The end of a member's log, without the lines of its earlier starts. */
+  private String tail(LocalMember member) {
+    try (InputStream log = Files.newInputStream(member.logFile())) {
+      log.skipNBytes(earlierLogBytes.getOrDefault(member, 0L));
+      List<String> lines = new String(log.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
       return String.join("\n", lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()));
     } catch (IOException e) {
       return "(" + member.logFile() + " cannot be read: " + e.getMessage() + ")";

@@ -19,7 +19,10 @@ import picocli.CommandLine.Parameters;
 
 /** The options of a new cluster, for {@code cluster start} and {@code demo}. A mixin of picocli. */
 @CommandLine.Command(
-    footer = "What follows -- are flags of the server (see mooring --help), for every member.")
+    footer =
+        "What follows -- are flags of the server (see mooring --help), for every member. The"
+            + " first member gets the port of a flag such as --listen-dns, and each further one"
+            + " the next.")
 final class ClusterOptions {
 
   private static final int NODES = 3;
@@ -111,7 +114,7 @@ final class ClusterOptions {
     return Check.present(flag, "no flag storage-engine").defaultValue();
   }
 
-  /** Describes how a cluster differs from the options that were given; null if it does not. */
+  /** Describes how a cluster differs from the options before {@code --}; null if it does not. */
   @Nullable String difference(LocalCluster existing) {
     boolean hasEngines = nodes != 0 || !engines.isEmpty();
     if (hasEngines && !existing.engines().equals(engineOfEachMember())) {
@@ -120,10 +123,6 @@ final class ClusterOptions {
     }
     if (portOffset != null && portOffset != existing.portOffset()) {
       return "with --port-offset %d, not %d".formatted(existing.portOffset(), portOffset);
-    }
-    if (!flags.isEmpty() && !flags.equals(existing.flags())) {
-      return "whose members have the flags (%s), not (%s)"
-          .formatted(String.join(" ", existing.flags()), String.join(" ", flags));
     }
     return null;
   }

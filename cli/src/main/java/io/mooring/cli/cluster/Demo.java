@@ -3,18 +3,16 @@ package io.mooring.cli.cluster;
 import io.mooring.base.StartException;
 import io.mooring.base.TemporaryDirectory;
 import io.mooring.cli.process.Logging;
-import io.mooring.cli.process.Program;
-import io.mooring.config.CommandLineParser;
+import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
-import io.mooring.config.Settings;
 import io.mooring.console.ConsoleUrl;
+import io.mooring.member.FatalReason;
 import io.mooring.member.Node;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -35,6 +33,9 @@ final class Demo implements AutoCloseable {
   private final Services services;
   private final List<Node> nodes = new CopyOnWriteArrayList<>();
 
+  /** Aborts the starts of the other members, which might wait for a majority in vain. */
+  private final CompletableFuture<StartException> firstFailure = new CompletableFuture<>();
+
   private Demo(TemporaryDirectory directory, LocalCluster cluster) {
     this.directory = directory;
     this.cluster = cluster;
@@ -48,7 +49,6 @@ final class Demo implements AutoCloseable {
    */
   static Demo start(ClusterOptions options, PrintStream out) {
     LocalCluster wanted = options.cluster(Path.of(""));
-    Set<String> engines = Program.engineNames();
     TemporaryDirectory directory = temporary();
     LocalCluster cluster =
         new LocalCluster(
@@ -56,11 +56,12 @@ final class Demo implements AutoCloseable {
             wanted.engines(),
             wanted.portOffset(),
             Stream.concat(Stream.of("--log-level=error"), wanted.flags().stream()).toList());
-    List<NodeConfig> configs;
+    MemberConfigs configs;
     try {
-      configs = cluster.members().stream().map(member -> config(cluster, member, engines)).toList();
+      configs = MemberConfigs.of(cluster, Map.of());
       // Before Vert.x exists, which logs.
-      configs.forEach(config -> Logging.install(config.logs()));
+      configs.all().forEach(config -> Logging.install(config.logs()));
+      cluster.members().forEach(configs::checkPorts);
     } catch (RuntimeException e) {
       delete(directory);
       throw e;
@@ -86,19 +87,23 @@ final class Demo implements AutoCloseable {
     delete(directory);
   }
 
-  private void run(List<NodeConfig> configs, PrintStream out) {
-    List<CompletableFuture<Boolean>> starting =
-        configs.stream()
-            .map(config -> CompletableFuture.supplyAsync(() -> start(config), Demo::thread))
-            .toList();
-    get(CompletableFuture.allOf(starting.toArray(new CompletableFuture<?>[0])));
+  private void run(MemberConfigs configs, PrintStream out) {
+    get(
+        CompletableFuture.allOf(
+            configs.all().stream()
+                .map(config -> CompletableFuture.runAsync(() -> start(config), Demo::thread))
+                .toArray(CompletableFuture<?>[]::new)));
+    if (firstFailure.isDone()) {
+      throw firstFailure.join();
+    }
     services.start();
     out.println("A cluster of " + nodes.size() + ", inside this process, with a registry in use:");
     out.println();
-    ConsoleUrl.of(configs.get(0)).ifPresent(url -> out.printf("Its console: %s%n%n", url));
-    out.println(cluster.command("status"));
-    out.println(cluster.command("services"));
-    out.println(cluster.command("watch --prefix /services/"));
+    ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Its console: %s%n%n", url));
+    configs.dnsAddresses().ifPresent(addresses -> out.printf("Its DNS: %s%n%n", addresses));
+    out.println(command("status"));
+    out.println(command("services"));
+    out.println(command("watch --prefix /services/"));
     out.println();
     out.println("For etcdctl:");
     out.println();
@@ -107,14 +112,21 @@ final class Demo implements AutoCloseable {
     out.println("Ctrl-C ends it, and nothing is left behind.");
   }
 
-  private static NodeConfig config(LocalCluster cluster, LocalMember member, Set<String> engines) {
-    CommandLineParser.Parsed parsed =
-        CommandLineParser.parse(cluster.arguments(member).toArray(new String[0]));
-    return NodeConfig.read(Settings.resolve(parsed.flags(), Map.of()), engines);
+  /** The members end together, so a command needs only the first. */
+  private String command(String words) {
+    return "mooring "
+        + words
+        + (cluster.portOffset() == 0 ? "" : " --endpoints " + cluster.member(1).clientUrl());
   }
 
-  private boolean start(NodeConfig config) {
-    return nodes.add(Node.start(config, Demo::fatal));
+  private void start(NodeConfig config) {
+    try {
+      nodes.add(Node.start(config, Demo::fatal, firstFailure::thenRun, () -> {}));
+    } catch (RuntimeException e) {
+      Object cause =
+          e instanceof StartException || e instanceof ConfigException ? e.getMessage() : e;
+      firstFailure.complete(new StartException("demo: " + config.name() + ": " + cause));
+    }
   }
 
   /** Runs a task on a thread of its own: members wait for each other when they start and stop. */
@@ -123,7 +135,11 @@ final class Demo implements AutoCloseable {
   }
 
   private static void fatal(String where, Throwable cause) {
-    Runtime.getRuntime().halt(2);
+    try {
+      System.err.println("mooring: demo: a member stops: " + FatalReason.of(where, cause).text());
+    } finally {
+      Runtime.getRuntime().halt(2);
+    }
   }
 
   private static TemporaryDirectory temporary() {

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -20,13 +21,17 @@ import java.util.stream.IntStream;
  * @param portOffset added to every port
  * @param flags further flags of the server, for every member
  */
-record LocalCluster(Path directory, List<String> engines, int portOffset, List<String> flags) {
+public record LocalCluster(
+    Path directory, List<String> engines, int portOffset, List<String> flags) {
 
   /** A seventh member would need ports above 65535. */
   static final int MAX_MEMBERS = 6;
 
   /** The highest port of the sixth member, 62380, must stay below 65536. */
   static final int MAX_PORT_OFFSET = 3_000;
+
+  /** The directory without {@code --dir}. */
+  static final Path DEFAULT_DIRECTORY = Path.of("default.cluster");
 
   private static final String FILE = "cluster.properties";
   private static final String SEPARATOR = "\n";
@@ -46,9 +51,52 @@ record LocalCluster(Path directory, List<String> engines, int portOffset, List<S
     return members().stream().map(LocalMember::clientUrl).collect(Collectors.joining(","));
   }
 
-  /** Returns a command line for this cluster. With the default ports it needs no option. */
+  /**
+   * Returns the endpoints for a command that is given none. While the default endpoint belongs to a
+   * running cluster of the working directory, these are all its members, so that the command
+   * outlasts the loss of the first. A cluster on other ports is never used unasked.
+   */
+  public static Optional<String> defaultEndpoints(Path workingDirectory) {
+    Path directory = workingDirectory.resolve(DEFAULT_DIRECTORY);
+    try {
+      return Optional.of(directory)
+          .filter(LocalCluster::exists)
+          .map(LocalCluster::load)
+          .filter(cluster -> cluster.portOffset == 0 && !cluster.running().isEmpty())
+          .map(LocalCluster::endpoints);
+    } catch (StartException unreadable) {
+      return Optional.empty(); // mooring cluster reports it; other commands do not depend on it
+    }
+  }
+
+  /** The members whose processes run. */
+  List<LocalMember> running() {
+    return members().stream().filter(member -> MemberHandle.find(member) != null).toList();
+  }
+
+  /** Returns whether enough members run to elect a leader. */
+  boolean hasMajority() {
+    return running().size() > engines.size() / 2;
+  }
+
+  /** Returns a command line that calls this cluster. */
   String command(String words) {
-    return "mooring " + words + (portOffset == 0 ? "" : " --endpoints " + member(1).clientUrl());
+    boolean isDefault = portOffset == 0 && isInDefaultDirectory();
+    return "mooring " + words + (isDefault ? "" : " --endpoints " + endpoints());
+  }
+
+  /** Returns a command line of {@code mooring cluster} for this cluster. */
+  String control(String words) {
+    return "mooring cluster " + words + (isInDefaultDirectory() ? "" : " --dir " + quotedPath());
+  }
+
+  private boolean isInDefaultDirectory() {
+    return directory.equals(DEFAULT_DIRECTORY.toAbsolutePath().normalize());
+  }
+
+  private String quotedPath() {
+    String path = directory.toString();
+    return path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
   }
 
   /**
@@ -82,6 +130,9 @@ record LocalCluster(Path directory, List<String> engines, int portOffset, List<S
                 "--initial-cluster-token=mooring-cluster",
                 "--initial-cluster-state=new"));
     arguments.addAll(flags);
+    if (engines.size() > 1) {
+      arguments.addAll(MemberFlags.overrides(flags, member));
+    }
     return arguments;
   }
 
@@ -119,6 +170,16 @@ record LocalCluster(Path directory, List<String> engines, int portOffset, List<S
     }
   }
 
+  /** Returns this cluster with other flags. */
+  LocalCluster withFlags(List<String> other) {
+    return new LocalCluster(directory, engines, portOffset, other);
+  }
+
+  /** The file that {@link #save} writes. */
+  Path file() {
+    return directory.resolve(FILE);
+  }
+
   /** Creates the directory, and the file with these values. */
   void save() {
     Properties properties = new Properties();
@@ -127,7 +188,7 @@ record LocalCluster(Path directory, List<String> engines, int portOffset, List<S
     properties.setProperty("flags", String.join(SEPARATOR, flags));
     try {
       Files.createDirectories(directory);
-      try (Writer out = Files.newBufferedWriter(directory.resolve(FILE))) {
+      try (Writer out = Files.newBufferedWriter(file())) {
         properties.store(out, "A cluster for trying things out: mooring cluster");
       }
     } catch (IOException e) {

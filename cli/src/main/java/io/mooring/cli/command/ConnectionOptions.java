@@ -18,7 +18,8 @@ public final class ConnectionOptions extends TlsOptions {
       names = "--endpoints",
       order = 100,
       paramLabel = "URL,...",
-      description = "members of Mooring or etcd [127.0.0.1:2379]")
+      description =
+          "members of Mooring or etcd [127.0.0.1:2379, and the others of ./default.cluster]")
   private @Nullable String endpoints;
 
   @Option(
@@ -42,7 +43,9 @@ public final class ConnectionOptions extends TlsOptions {
    */
   public RemoteCluster open(Invocation invocation, Duration timeout) {
     invocation.host().silenceLog();
-    return new RemoteCluster(values(invocation.environment()), timeout);
+    Map<String, String> values = values(invocation.environment());
+    values.computeIfAbsent("endpoints", name -> invocation.host().defaultEndpoints().orElse(null));
+    return new RemoteCluster(values, timeout);
   }
 
   /** Returns the cluster with a timeout that suits a job, which a busy cluster should not fail. */

@@ -4,6 +4,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Clock;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What a command gets from its process. Tests pass their own.
@@ -27,6 +28,11 @@ public record Invocation(
 
     /** Turns off the log. To be called before a library is used. */
     default void silenceLog() {}
+
+    /** The endpoints of a command that is given none, if there are better ones than the default. */
+    default Optional<String> defaultEndpoints() {
+      return Optional.empty();
+    }
 
     /** Whether a person types the standard input. */
     default boolean readsTerminal() {

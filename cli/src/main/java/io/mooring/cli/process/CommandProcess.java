@@ -6,10 +6,24 @@ import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.logging.LogManager;
 
 /** A process that runs one command and nothing else. */
 public final class CommandProcess implements Invocation.Host {
+
+  private final Supplier<Optional<String>> defaultEndpoints;
+
+  /** Creates the host, which asks for the default endpoints only if a command needs them. */
+  public CommandProcess(Supplier<Optional<String>> defaultEndpoints) {
+    this.defaultEndpoints = defaultEndpoints;
+  }
+
+  @Override
+  public Optional<String> defaultEndpoints() {
+    return defaultEndpoints.get();
+  }
 
   @Override
   public void onStopSignal(Runnable action) {

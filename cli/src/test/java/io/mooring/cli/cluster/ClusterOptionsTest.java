@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.base.StartException;
 import io.mooring.cli.Terminal;
 import io.mooring.cli.command.UsageException;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -70,10 +72,62 @@ class ClusterOptionsTest {
     assertDiffers("with --port-offset 100, not 200", "--port-offset=200");
     assertDiffers("with --port-offset 100, not 0", "--port-offset=0");
     assertDiffers("of 1 members (lmdb)", "--nodes=3");
-    assertDiffers(
-        "whose members have the flags (--log-level=debug), not (--pre-vote=false)",
-        "--",
-        "--pre-vote=false");
+  }
+
+  @Test
+  void flagsThatNoMemberCouldStartWithAreRefusedBeforeAnythingIsWritten() {
+    assertRefused("data-dir: cannot be the same for all members", "--", "--data-dir", "d");
+    assertThatThrownBy(() -> new Terminal().run("cluster start --dir " + directory, "--", "--nmae"))
+        .hasMessageContaining("unknown flag");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void eachMemberGetsItsOwnPortsAndLogDirectory() {
+    LocalCluster cluster =
+        parse(
+            "--",
+            "--listen-dns",
+            "[::1]:8600",
+            "-listen-metrics-urls=http://127.0.0.1:9100,http://[::1]:9200,http://127.0.0.1:0",
+            "--wal-dir=/wal");
+    assertThat(cluster.arguments(cluster.member(3)))
+        .endsWith(
+            "--listen-dns=[::1]:8602",
+            "--listen-metrics-urls=http://127.0.0.1:9102,http://[::1]:9202,http://127.0.0.1:0",
+            "--wal-dir=/wal/infra3");
+    LocalCluster single = parse("--nodes=1", "--", "--name=a", "--wal-dir=/wal");
+    assertThat(single.arguments(single.member(1))).endsWith("--name=a", "--wal-dir=/wal");
+  }
+
+  @Test
+  void commandsUseAllMembersOfARunningClusterOnTheDefaultPorts() throws IOException {
+    assertThat(LocalCluster.defaultEndpoints(directory)).isEmpty();
+    Path home = directory.resolve("default.cluster");
+    LocalCluster cluster = new LocalCluster(home, List.of("lmdb", "lmdb"), 0, List.of());
+    cluster.save();
+    assertThat(LocalCluster.defaultEndpoints(directory)).as("while it is stopped").isEmpty();
+
+    ProcessHandle self = ProcessHandle.current();
+    Files.writeString(
+        cluster.member(2).processFile(),
+        self.pid() + " " + self.info().startInstant().orElse(Instant.EPOCH));
+    assertThat(LocalCluster.defaultEndpoints(directory))
+        .hasValue("http://127.0.0.1:2379,http://127.0.0.1:22379");
+
+    new LocalCluster(home, cluster.engines(), 100, List.of()).save();
+    assertThat(LocalCluster.defaultEndpoints(directory)).as("on other ports").isEmpty();
+    Files.writeString(cluster.file(), "damaged");
+    assertThat(LocalCluster.defaultEndpoints(directory)).isEmpty();
+  }
+
+  @Test
+  void suggestedCommandsNameAllMembersAndTheDirectory() {
+    LocalCluster cluster =
+        new LocalCluster(Path.of("/ann's data"), List.of("lmdb", "lmdb"), 7, List.of());
+    assertThat(cluster.command("status"))
+        .isEqualTo("mooring status --endpoints http://127.0.0.1:2386,http://127.0.0.1:22386");
+    assertThat(cluster.control("stop")).isEqualTo("mooring cluster stop --dir '/ann'\\''s data'");
   }
 
   private void assertDiffers(String what, String... arguments) {

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteCluster implements AutoCloseable {
 
   private final List<Endpoint> endpoints;
+  private final boolean endpointsGiven;
   private final @Nullable ClientTls tls;
   private final @Nullable AuthenticateRequest login;
   private final MooringClient client;
@@ -65,6 +66,7 @@ public final class RemoteCluster implements AutoCloseable {
         Stream.of(options.getOrDefault("endpoints", "127.0.0.1:2379").split(",", -1))
             .map(RemoteCluster::endpoint)
             .toList();
+    endpointsGiven = options.containsKey("endpoints");
     boolean secure = options.containsKey("cacert") || given.stream().anyMatch(Endpoint::secure);
     endpoints =
         given.stream()
@@ -196,9 +198,18 @@ public final class RemoteCluster implements AutoCloseable {
       case INVALID_REQUEST, COMPACTED, UNAUTHENTICATED, PERMISSION_DENIED, INTERRUPTED ->
           new StartException(text);
       case UNAVAILABLE ->
-          new UnavailableException(refusal == null && wasCutOff(failure) ? diagnose(text) : text);
+          new UnavailableException(refusal == null ? unreachable(failure, text) : text);
       default -> new UnavailableException(text);
     };
+  }
+
+  private String unreachable(MooringException failure, String text) {
+    if (wasCutOff(failure)) {
+      return diagnose(text);
+    }
+    return endpointsGiven
+        ? text
+        : text + "; start a member with mooring, or name the running ones with --endpoints";
   }
 
   /**

@@ -61,6 +61,17 @@ class RemoteClusterTest {
         .hasMessageNotContaining("secret");
   }
 
+  @Test
+  void aRefusalAtTheDefaultEndpointSaysWhatToDo() {
+    Duration limit = Duration.ofSeconds(30);
+    try (RemoteCluster dead =
+            new RemoteCluster(Map.of("endpoints", "127.0.0.1:" + Tools.freePort()), limit);
+        RemoteCluster unnamed = new RemoteCluster(Map.of(), limit)) {
+      assertThatThrownBy(() -> unnamed.await(dead.client().get("k")))
+          .hasMessageContainingAll("connection refused", "start a member", "--endpoints");
+    }
+  }
+
   private static GrpcRoutes answerRanges(GrpcRoutes routes) {
     return routes.unary(
         "/etcdserverpb.KV/Range",

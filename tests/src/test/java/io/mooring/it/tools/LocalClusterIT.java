@@ -10,6 +10,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.cli.Terminal;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -31,7 +32,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class LocalClusterIT {
 
-  private static final int[] PORTS = {2379, 12380, 22379, 22380, 32379, 32380};
+  private static final int DNS_PORT = 8600;
+  private static final int METRICS_PORT = 9600;
+  private static final int[] PORTS = {
+    2379, 12380, 22379, 22380, 32379, 32380, 8600, 8601, 8602, 9600, 9601, 9602
+  };
   private static final int MAX_OFFSET = 380;
 
   @TempDir Path temp;
@@ -68,7 +73,7 @@ class LocalClusterIT {
   private String cluster(int exitCode, String... words) {
     List<String> arguments = new ArrayList<>(List.of("cluster"));
     arguments.addAll(List.of(words));
-    arguments.addAll(List.of("--dir", directory().toString()));
+    arguments.add(2, "--dir=" + directory());
     try (ServerProcess process = ServerProcess.bare(Map.of(), arguments)) {
       int ended = process.awaitEnd();
       assertThat(ended).as(process.output()).isEqualTo(exitCode);
@@ -78,7 +83,7 @@ class LocalClusterIT {
 
   @AfterEach
   void stopWhatRuns() {
-    if (Files.exists(directory())) {
+    if (Files.exists(directory().resolve("cluster.properties"))) {
       cluster(0, "stop");
     }
   }
@@ -86,7 +91,18 @@ class LocalClusterIT {
   @Test
   void startsInspectsDamagesRepairsAndStopsACluster() {
     String offsetFlag = "--port-offset=" + offset;
-    String started = cluster(0, "start", offsetFlag, "--storage-engine=memory,lmdb,rocksdb");
+    String started =
+        cluster(
+            0,
+            "start",
+            offsetFlag,
+            "--storage-engine=memory,lmdb,rocksdb",
+            "--",
+            "--listen-dns=127.0.0.1:" + (DNS_PORT + offset),
+            "--listen-metrics-urls=" + ServerProcess.url(METRICS_PORT + offset),
+            "--wal-dir=" + temp.resolve("wal"));
+    assertThat(started).contains("DNS: 127.0.0.1:" + (DNS_PORT + offset) + ", ");
+    assertThat(MetricsPage.of(METRICS_PORT + offset + 2).value("etcd_server_has_leader")).isOne();
     assertThat(started)
         .containsPattern("infra1 .*memory")
         .containsPattern("infra2 .*lmdb")
@@ -95,7 +111,7 @@ class LocalClusterIT {
         .contains("--endpoints=http://127.0.0.1:" + (2379 + offset) + ",");
     put(2379 + offset, "before");
 
-    assertThat(cluster(0, "kill", "2")).contains("infra2 killed");
+    assertThat(cluster(0, "kill", "2")).contains("infra2 killed", "mooring cluster restart 2");
     assertThat(cluster(1, "status")).containsPattern("infra2 +- +stopped");
     assertThat(cluster(1, "kill", "2")).contains("infra2 does not run");
     put(32379 + offset, "without");
@@ -109,8 +125,10 @@ class LocalClusterIT {
 
     assertThat(cluster(0, "start", offsetFlag)).contains("infra1 runs already as process");
     assertThat(cluster(1, "start", "--nodes=5")).contains("holds one of 3 members");
+    assertThat(cluster(1, "start", "--", "--pre-vote=false")).contains("mooring cluster stop");
     assertThat(cluster(0, "stop")).contains("stopped 3 of 3 members");
     assertThat(cluster(1, "status")).containsPattern("infra1 +- +stopped");
+    assertThat(cluster(1, "restart", "1")).contains("no majority", "mooring cluster start");
   }
 
   @Test
@@ -118,8 +136,48 @@ class LocalClusterIT {
     try (ServerSocket taken = new ServerSocket()) {
       taken.bind(new InetSocketAddress("127.0.0.1", 2379 + offset));
       assertThat(cluster(1, "start", "--nodes=1", "--port-offset=" + offset))
-          .contains("infra1 has ended; its log says:")
-          .contains("cannot listen");
+          .contains("infra1", "cannot listen", "--port-offset");
+    }
+    assertThat(directory()).doesNotExist();
+  }
+
+  @Test
+  void aFailedStartDoesNotSpoilTheNext() {
+    String offsetFlag = "--port-offset=" + offset;
+    assertThat(cluster(1, "start", "--nodes=2", offsetFlag, "--", "--engine-option=first=1"))
+        .contains("has ended; its log says:", "first");
+    cluster(0, "start", "--nodes=1", offsetFlag);
+    put(2379 + offset, "kept");
+    cluster(0, "stop");
+
+    assertThat(cluster(1, "start", "--", "--engine-option=second=2"))
+        .contains("infra1 has ended; its log says:", "second")
+        .doesNotContain("stopping");
+    cluster(0, "start");
+    assertThat(get(2379 + offset, "kept")).isOne();
+  }
+
+  @Test
+  void demoEndsWithTheCauseWhenOneMemberCannotStart() throws IOException {
+    try (ServerSocket taken = new ServerSocket()) {
+      taken.bind(new InetSocketAddress("127.0.0.1", 22379 + offset));
+      List<String> words = List.of("demo", "--nodes=2", "--port-offset=" + offset);
+      try (ServerProcess demo = ServerProcess.bare(Map.of(), words)) {
+        assertThat(demo.awaitEnd()).isOne();
+        assertThat(demo.output()).contains("infra2", "cannot listen", "--port-offset");
+      }
+    }
+  }
+
+  @Test
+  void demoDoesNotWaitForAMajorityThatHasFailed() throws IOException {
+    Path wal = Files.createDirectory(temp.resolve("wal"));
+    Files.writeString(wal.resolve("infra2"), "not a directory");
+    List<String> words =
+        List.of("demo", "--nodes=2", "--port-offset=" + offset, "--", "--wal-dir=" + wal);
+    try (ServerProcess demo = ServerProcess.bare(Map.of(), words)) {
+      assertThat(demo.awaitEnd()).isOne();
+      assertThat(demo.output()).contains("demo: infra2: ", wal.resolve("infra2").toString());
     }
   }
 
@@ -129,8 +187,10 @@ class LocalClusterIT {
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.add(1, "-Djava.io.tmpdir=" + temporary);
     command.addAll(List.of("demo", "--storage-engine=memory", "--port-offset=" + offset));
+    command.addAll(List.of("--", "--listen-dns", "127.0.0.1:" + (DNS_PORT + offset)));
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
       demo.awaitOutput("nothing is left behind");
+      assertThat(demo.output()).contains("127.0.0.1:" + (DNS_PORT + offset + 2));
       assertThat(get(22379 + offset, "/services/")).isEqualTo(10);
       assertThat(new Terminal().output("services cart --endpoints 127.0.0.1:" + (2379 + offset)))
           .containsPattern("cart +10.0.0.\\d+:8080 +UP");

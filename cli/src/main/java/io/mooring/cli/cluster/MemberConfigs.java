@@ -1,0 +1,75 @@
+package io.mooring.cli.cluster;
+
+import io.mooring.base.StartException;
+import io.mooring.cli.process.Program;
+import io.mooring.config.CommandLineParser;
+import io.mooring.config.CommandLineParser.Parsed;
+import io.mooring.config.ConfigException;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.member.listeners.ListenAddresses;
+import io.netty.util.NetUtil;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The settings of the members of a {@link LocalCluster}, read before any member starts.
+ *
+ * @param all in the order of the members' numbers
+ */
+record MemberConfigs(List<NodeConfig> all) {
+
+  /**
+   * Reads the settings as the members will.
+   *
+   * @throws ConfigException names a flag or a variable that cannot be used
+   */
+  static MemberConfigs of(LocalCluster cluster, Map<String, String> environment) {
+    Set<String> engines = Program.engineNames();
+    List<NodeConfig> all = new ArrayList<>();
+    for (LocalMember member : cluster.members()) {
+      Parsed parsed = CommandLineParser.parse(cluster.arguments(member).toArray(String[]::new));
+      all.add(NodeConfig.read(Settings.resolve(parsed.flags(), environment), engines));
+    }
+    return new MemberConfigs(all);
+  }
+
+  /**
+   * Checks that a member could listen. Otherwise another server could answer in its place.
+   *
+   * @throws StartException names the address that is taken
+   */
+  void checkPorts(LocalMember member) {
+    NodeConfig config = all.get(member.number() - 1);
+    try {
+      ListenAddresses.checkFree(config.urls(), config.dns().listen());
+    } catch (StartException e) {
+      String advice =
+          String.valueOf(e.getMessage()).matches("listen-(client|peer)-urls.*")
+              ? "; stop the program that has the port, or give a new cluster a --port-offset"
+              : "";
+      throw new StartException(member.name() + ": " + e.getMessage() + advice);
+    }
+  }
+
+  /** The directories in which the members store data. */
+  Stream<Path> directories() {
+    return all.stream()
+        .flatMap(
+            it -> Stream.concat(Stream.of(it.dataDir()), Stream.ofNullable(it.disk().walDir())));
+  }
+
+  /** The addresses at which the members answer DNS, if they do. */
+  Optional<String> dnsAddresses() {
+    return all.stream()
+        .flatMap(member -> Stream.ofNullable(member.dns().listen()))
+        .filter(address -> address.getPort() != 0)
+        .map(NetUtil::toSocketAddressString)
+        .reduce((first, next) -> first + ", " + next);
+  }
+}
