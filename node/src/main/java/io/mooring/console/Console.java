@@ -1,6 +1,7 @@
 package io.mooring.console;
 
 import io.mooring.eventloop.Loop;
+import io.mooring.net.http.BrowserGuard;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.AccessControl;
@@ -57,6 +58,7 @@ public final class Console {
 
   /** Adds the console, and leads browsers there from the root page, which must be added later. */
   public void addTo(Router router) {
+    router.route().order(-1).handler(Console::keepLoginAtProxy);
     router.get("/").handler(Console::leadBrowsers);
     router.route(PATH + "*").useNormalizedPath(false).handler(this::handle);
   }
@@ -94,6 +96,22 @@ public final class Console {
     } else {
       context.next();
     }
+  }
+
+  /**
+   * At any status 401 a browser forgets its Basic credentials for a proxy. So the pages get 403,
+   * from all routes, and read from the body that a login is needed.
+   */
+  private static void keepLoginAtProxy(RoutingContext context) {
+    if (context.request().getHeader(BrowserGuard.CONSOLE_HEADER) != null) {
+      context.addHeadersEndHandler(
+          ending -> {
+            if (context.response().getStatusCode() == 401) {
+              context.response().setStatusCode(403);
+            }
+          });
+    }
+    context.next();
   }
 
   private static void leadBrowsers(RoutingContext context) {

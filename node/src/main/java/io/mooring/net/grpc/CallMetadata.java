@@ -38,6 +38,7 @@ public record CallMetadata(
   private static final CharSequence HAS_LEADER = AsciiString.cached("hasleader");
 
   private static final String BEARER = "Bearer ";
+  private static final String BASIC = "Basic ";
   static final int MAX_TIMEOUT_DIGITS = 8;
 
   /** Leaves out the token, with which anyone could act as its user. */
@@ -58,7 +59,9 @@ public record CallMetadata(
   public static CallMetadata of(Function<CharSequence, @Nullable String> values) {
     String token = values.apply(TOKEN);
     if (token == null) {
-      token = values.apply(AUTHORIZATION);
+      // Basic credentials are those of a proxy, which has passed them on.
+      String authorization = values.apply(AUTHORIZATION);
+      token = authorization == null || isBasic(authorization) ? null : authorization;
     }
     if (token != null && token.startsWith(BEARER)) {
       token = token.substring(BEARER.length());
@@ -70,6 +73,10 @@ public record CallMetadata(
         version,
         version == null || isUtf8(version),
         timeoutNs(values.apply(TIMEOUT)));
+  }
+
+  private static boolean isBasic(String authorization) {
+    return authorization.regionMatches(true, 0, BASIC, 0, BASIC.length());
   }
 
   /** Parses a {@code grpc-timeout} such as {@code 5S} or {@code 100m} into nanoseconds. */

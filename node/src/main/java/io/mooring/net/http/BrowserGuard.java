@@ -39,6 +39,12 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   private static final Logger LOG = LoggerFactory.getLogger(BrowserGuard.class);
   private static final String ANY = "*";
 
+  /**
+   * The console sends this header. A page of another site cannot: the browser would ask first, and
+   * {@link #allowPages} never permits it. So it proves the origin also where a proxy changes Host.
+   */
+  public static final String CONSOLE_HEADER = "Mooring-Console";
+
   private final Set<String> origins;
   private final Set<String> hosts;
 
@@ -109,7 +115,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
       return !site.equals("same-origin") && !site.equals("none");
     }
     String origin = request.getHeader(HttpHeaders.ORIGIN);
-    if (origin == null) {
+    if (origin == null || request.getHeader(CONSOLE_HEADER) != null) {
       return false;
     }
     HostAndPort here = request.authority();
@@ -152,7 +158,10 @@ public final class BrowserGuard implements Handler<RoutingContext> {
                 .put("code", 7)
                 .put(
                     "message",
-                    "mooring: pages of " + origin + " may not call this server; see --cors")
+                    "mooring: pages of "
+                        + origin
+                        + " may not call this server; see --cors. If that is the address of a"
+                        + " proxy, it must pass on the header Host with its port")
                 .toBuffer());
   }
 }

@@ -82,6 +82,13 @@ class GatewayIdentityTest {
     assertAnonymous(client.post("/v3/kv/put", PUT, "Cookie", "token=" + token));
   }
 
+  @Test
+  void theBasicCredentialsOfAProxyAreNeitherATokenNorAUser() throws IOException {
+    String basic = "Basic " + base64("root:secret");
+    assertAnonymous(client.post("/v3/kv/put", PUT, "Authorization", basic));
+    assertOk(client.post("/v3/kv/put", PUT, "Authorization", basic, "Grpc-Metadata-Token", token));
+  }
+
   private static void assertAnonymous(Answer answer) {
     assertThat(answer.status()).isEqualTo(400);
     assertThat(answer.body().getString("message")).isEqualTo("etcdserver: user name is empty");

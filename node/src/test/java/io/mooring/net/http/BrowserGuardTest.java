@@ -90,12 +90,25 @@ class BrowserGuardTest {
           {"Host: kv.example", "Origin: https://kv.example"},
           // A proxy in front of the server has replaced the host name.
           {HOST, "Origin: https://console.example", "Sec-Fetch-Site: same-origin"},
+          {"Host: kv.example", "Origin: http://kv.example:8080", "Mooring-Console: 1"},
           {HOST, "Sec-Fetch-Site: none"}
         }) {
       assertThat(send("POST", headers)).as(String.join(", ", headers)).endsWith("passed");
     }
     // A link on another site opens a page such as /metrics.
     assertThat(send("GET", HOST, "Sec-Fetch-Site: cross-site")).endsWith("passed");
+  }
+
+  @Test
+  @Covers("X16")
+  void noOtherSiteIsPermittedToSendTheHeaderOfTheConsole() {
+    serve(Set.of(), Set.of("*"));
+    assertRefused(
+        "Origin: https://evil.example", "Sec-Fetch-Site: cross-site", "Mooring-Console: 1");
+    serve(Set.of("*"), Set.of("*"));
+    String asking = "Access-Control-Request-Headers: mooring-console";
+    assertThat(send("OPTIONS", HOST, "Origin: https://evil.example", asking))
+        .contains("access-control-allow-headers: accept, content-type, authorization\r\n");
   }
 
   @Test

@@ -48,6 +48,9 @@ final class Browser implements AutoCloseable {
       return violations.flatMap(v => v.nodes.map(n => `${v.id}: ${n.html} ${n.failureSummary}`));
       """;
 
+  /** A name for loopback. The browser treats it as any site without TLS, unlike localhost. */
+  static final String SITE = "console.test";
+
   /** Debian's, so that Selenium downloads none. */
   record Programs(Path chromium, Path driver) {
 
@@ -66,7 +69,8 @@ final class Browser implements AutoCloseable {
         new ChromeOptions()
             .setBinary(programs.chromium().toFile())
             .addArguments("--headless=new", "--disable-gpu", "--disable-dev-shm-usage")
-            .addArguments("--disable-background-networking", "--disable-component-update");
+            .addArguments("--disable-background-networking", "--disable-component-update")
+            .addArguments("--no-proxy-server", "--host-resolver-rules=MAP " + SITE + " 127.0.0.1");
     if ("root".equals(System.getProperty("user.name"))) {
       options.addArguments("--no-sandbox"); // Chromium's sandbox does not start as root
     }

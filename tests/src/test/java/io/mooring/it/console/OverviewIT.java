@@ -89,9 +89,12 @@ class OverviewIT {
       cluster.kill(next);
       browser.awaitText(".verdict", "Needs attention", "2 of 3 voting members up", "leads in term");
       browser.awaitText(MEMBERS, "Unreachable", "Leader");
+      browser.awaitText("main", "etcdctl member remove");
 
       cluster.kill((next + 2) % 3);
       browser.awaitText("main", "Unavailable", "There is no leader", "a leader needs 2");
+      browser.awaitText("main", "is unreachable", "--force-new-cluster");
+      assertThat(browser.text("main")).doesNotContain("member remove");
     }
   }
 }

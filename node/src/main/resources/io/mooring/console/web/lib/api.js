@@ -7,7 +7,7 @@ const TIMEOUT_MS = 20_000;
 
 // The codes of gRPC.
 const UNKNOWN = 2;
-const PERMISSION_DENIED = 7;
+const NOT_FOUND = 5;
 const UNAVAILABLE = 14;
 const UNAUTHENTICATED = 16;
 
@@ -22,8 +22,10 @@ export class ApiError extends Error {
     super(message);
     this.code = code;
     this.status = status;
-    /** Whether the user lacks a permission. */
-    this.denied = code === PERMISSION_DENIED;
+    /** Whether the roles of the user lack a permission. A refused origin has the same code. */
+    this.denied = message === 'etcdserver: permission denied';
+    /** Whether the member, and not a proxy, says that there is no such thing. */
+    this.notFound = code === NOT_FOUND;
     /** Whether the member did not answer. A write may have been carried out nevertheless. */
     this.offline = status === 0;
     /** Whether a login would help. A JWT also ends with each change of users or roles. */
@@ -58,7 +60,9 @@ export async function send(method, path, { params = {}, body, signal } = {}) {
     response = await fetch(url, {
       method,
       headers: {
-        ...(token && { Authorization: `Bearer ${token}` }),
+        'Mooring-Console': '1', // proves the origin, even if a proxy changes Host
+        // Authorization is left to a proxy. The gateway wants metadata with a prefix, the other routes without.
+        ...(token && { 'Grpc-Metadata-Token': token, Token: token }),
         ...(method !== 'GET' && { 'Content-Type': 'application/json' }),
       },
       body: body === undefined ? null : JSON.stringify(body),
@@ -92,9 +96,15 @@ async function refusal(response) {
     return new ApiError(error.code, error.message, response.status);
   }
   // A proxy in front of the member has answered in its place.
-  return response.status >= 502
-    ? noAnswer(undefined)
-    : new ApiError(UNKNOWN, `The member answered with the status ${response.status}.`, response.status);
+  const { status, url } = response;
+  if (status >= 502) {
+    return noAnswer(undefined);
+  }
+  const advice =
+    status === 401
+      ? 'Reload the page to log in there.'
+      : 'It must pass /console/, /v3/ and /catalogue/ on to the member.';
+  return new ApiError(UNKNOWN, `A proxy answered ${new URL(url).pathname} with the status ${status}. ${advice}`, status);
 }
 
 /**

@@ -16,6 +16,8 @@ const TOKEN = 'mooring.token';
 class Session extends EventTarget {
   /** Whether the member has answered at all. */
   known = false;
+  /** @type {unknown} the last refusal of a check of the session; shown for as long as that is not known */
+  refusal;
   authEnabled = false;
   /** The name of the user; empty before a login, and while authentication is off. */
   user = '';

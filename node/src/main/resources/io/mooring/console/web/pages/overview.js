@@ -111,7 +111,7 @@ class OverviewPage extends Page {
 
   #services() {
     const { catalogue, catalogueError: error } = this;
-    if (error instanceof ApiError && error.status === 404) {
+    if (error instanceof ApiError && error.notFound) {
       return empty('services', 'The catalogue is off', html`This member runs with <code>--catalogue=false</code>.`);
     }
     // What was read stays while the member is lost, but not when the user may no longer see it.

@@ -4,7 +4,7 @@ import { clock } from '../lib/format.js';
 import { current, href } from '../lib/router.js';
 import { session } from '../lib/session.js';
 import { icon } from '../ui/icons.js';
-import { empty, loading, notice, pageHeader } from '../ui/parts.js';
+import { empty, failure, loading, notice, pageHeader } from '../ui/parts.js';
 import { checkSession, logOut } from './connection.js';
 import './login.js';
 import { isDark, switchTheme } from './theme.js';
@@ -181,6 +181,9 @@ class App extends Element {
     if (!PAGES.some(({ name }) => name === page)) {
       return html`${pageHeader('No such page')}
       ${empty('search', 'This link leads nowhere', html`<a href=${href('overview')}>Go to the overview</a>`)}`;
+    }
+    if (!session.known && session.refusal) {
+      return failure(session.refusal);
     }
     return this.#missing.has(page)
       ? empty('warning', 'This page did not load', html`<button @click=${() => location.reload()}>Reload</button>`)

@@ -20,7 +20,7 @@ export async function checkSession() {
     if (error instanceof ApiError && !error.offline) {
       // It answers, but cannot tell the user: the token has ended, or needs a leader to be checked.
       answeredAt = Date.now();
-      session.update({ known: session.known || error.needsLogin, lostSince: 0 });
+      session.update({ known: session.known || error.needsLogin, lostSince: 0, refusal: error });
     } else {
       session.update({ lostSince: answeredAt });
     }

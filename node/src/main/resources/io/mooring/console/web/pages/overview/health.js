@@ -50,18 +50,21 @@ export function findings({ members, alarms }) {
     return alarm(type, raiser ? nameOf(raiser) : member);
   });
   const { voters, up, spare } = quorum(members);
-  if (!members.some((member) => member.leader)) {
+  const hasLeader = members.some((member) => member.leader);
+  if (!hasLeader) {
     found.unshift({
       tone: 'bad',
       title: 'There is no leader',
       advice:
         spare < 0
-          ? `This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${up - spare}.
-             Start the others, or repair the network between them. Until then writes and most reads fail.`
+          ? html`This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${up - spare}.
+              Start the others, or repair the network between them. Until then writes, most reads and changes of
+              membership fail. Only if a majority is gone for good: stop all survivors, start the one with the highest
+              applied index with <code>--force-new-cluster</code>, and add new members. That may lose the latest writes.`
           : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
     });
   }
-  return [...found, ...members.flatMap(trouble)];
+  return [...found, ...members.flatMap((member) => trouble(member, hasLeader && spare >= 0))];
 }
 
 /**
@@ -98,19 +101,17 @@ function alarm(type, name) {
 
 /**
  * @param {Member} member
+ * @param {boolean} hasQuorum whether the cluster can change its membership
  * @returns {Finding[]}
  */
-function trouble(member) {
+function trouble(member, hasQuorum) {
   const { lag = 0, quota = 0, quotaUsed = 0 } = member;
   /** @type {(title: string, advice: unknown) => Finding[]} */
   const warn = (title, advice) => [{ tone: 'warn', title: `${nameOf(member)} ${title}`, advice }];
   if (!member.reachable) {
+    const replace = html`If it is gone for good, run <code>etcdctl member remove ${member.id}</code> and add a new member.`;
     return member.name
-      ? warn(
-          'is unreachable',
-          html`Start it, or repair the network to it. If it is gone for good, run
-            <code>etcdctl member remove ${member.id}</code> and add a new member.`,
-        )
+      ? warn('is unreachable', html`Start it, or repair the network to it. ${hasQuorum ? replace : ''}`)
       : warn('was added, but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);
   }
   if (member.state === 'silent') {
