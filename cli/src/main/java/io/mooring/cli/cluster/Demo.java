@@ -121,12 +121,16 @@ final class Demo implements AutoCloseable {
 
   private void start(NodeConfig config) {
     try {
-      nodes.add(Node.start(config, Demo::fatal, firstFailure::thenRun, () -> {}));
+      nodes.add(Node.start(config, Demo::fatal, this::abortAtFailure, () -> {}));
     } catch (RuntimeException e) {
       Object cause =
           e instanceof StartException || e instanceof ConfigException ? e.getMessage() : e;
       firstFailure.complete(new StartException("demo: " + config.name() + ": " + cause));
     }
+  }
+
+  private void abortAtFailure(Runnable abort) {
+    CompletableFuture<Void> unused = firstFailure.thenRun(abort);
   }
 
   /** Runs a task on a thread of its own: members wait for each other when they start and stop. */
