@@ -19,6 +19,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.apache.logging.log4j.LogManager;
+import org.slf4j.LoggerFactory;
 
 /**
  * The cluster of {@code mooring demo}, inside this JVM, with a service registry that changes all
@@ -140,7 +142,9 @@ final class Demo implements AutoCloseable {
 
   private static void fatal(String where, Throwable cause) {
     try {
-      System.err.println("mooring: demo: a member stops: " + FatalReason.of(where, cause).text());
+      LoggerFactory.getLogger(Demo.class)
+          .error("a member stops: {}", FatalReason.of(where, cause).text());
+      LogManager.shutdown(); // writes what is queued
     } finally {
       Runtime.getRuntime().halt(2);
     }
