@@ -3,15 +3,18 @@ package io.mooring.client.spring;
 import static io.mooring.client.BlockingClient.await;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
-/** Blocks only for the first list of a service, and for the names of all services. */
+/** Blocks only for the first list of a service, and the first list of all names. */
 final class BlockingDiscovery implements DiscoveryClient {
   private final LiveServices services;
+  private final @Nullable DiscoveryClient eureka;
 
-  BlockingDiscovery(LiveServices services) {
+  BlockingDiscovery(LiveServices services, @Nullable DiscoveryClient eureka) {
     this.services = services;
+    this.eureka = eureka;
   }
 
   @Override
@@ -21,11 +24,21 @@ final class BlockingDiscovery implements DiscoveryClient {
 
   @Override
   public List<ServiceInstance> getInstances(String serviceId) {
-    return await(services.instances(serviceId));
+    List<ServiceInstance> inEureka = eureka == null ? List.of() : eureka.getInstances(serviceId);
+    return Ejection.filter(await(Eureka.union(services.instances(serviceId), inEureka)));
   }
 
   @Override
   public List<String> getServices() {
     return await(services.names());
+  }
+
+  /** The application works without Mooring, so its health does not depend on it. */
+  @Override
+  public void probe() {}
+
+  @Override
+  public int getOrder() {
+    return eureka == null ? DEFAULT_ORDER : Eureka.UNION_ORDER;
   }
 }

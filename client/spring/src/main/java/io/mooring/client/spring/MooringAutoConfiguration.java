@@ -3,10 +3,15 @@ package io.mooring.client.spring;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Tls;
+import java.util.Map;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cloud.client.ConditionalOnDiscoveryEnabled;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
@@ -15,6 +20,9 @@ import org.springframework.cloud.commons.util.InetUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
 
 /**
  * Provides a {@link MooringClient} unless the application has one, registers the application, and
@@ -63,14 +71,28 @@ public final class MooringAutoConfiguration {
   @ConditionalOnDiscoveryEnabled
   static class DiscoveryConfiguration {
     @Bean
-    LiveServices mooringServices(MooringClient client) {
-      return new LiveServices(client.registry());
+    Heartbeats mooringHeartbeats(ApplicationContext context) {
+      return new Heartbeats(context);
+    }
+
+    @Bean
+    LiveServices mooringServices(MooringClient client, Heartbeats heartbeats) {
+      return new LiveServices(client, heartbeats::changed);
     }
 
     @Bean
     @ConditionalOnProperty(name = "spring.cloud.discovery.blocking.enabled", matchIfMissing = true)
-    DiscoveryClient mooringDiscoveryClient(LiveServices services) {
-      return new BlockingDiscovery(services);
+    DiscoveryClient mooringDiscoveryClient(LiveServices services, ApplicationContext context) {
+      return new BlockingDiscovery(services, Eureka.discoveryClient(context));
+    }
+
+    /** Or each health request would list all services, and make the application follow them. */
+    @Bean
+    static BeanFactoryPostProcessor mooringHealthDefaults(ConfigurableEnvironment environment) {
+      Map<String, Object> defaults =
+          Map.of("spring.cloud.discovery.client.health-indicator.use-services-query", false);
+      return beans ->
+          environment.getPropertySources().addLast(new MapPropertySource("mooring", defaults));
     }
   }
 
@@ -80,8 +102,9 @@ public final class MooringAutoConfiguration {
   @ConditionalOnProperty(name = "spring.cloud.discovery.reactive.enabled", matchIfMissing = true)
   static class ReactiveDiscoveryConfiguration {
     @Bean
-    ReactiveDiscoveryClient mooringReactiveDiscoveryClient(LiveServices services) {
-      return new ReactiveDiscovery(services);
+    ReactiveDiscoveryClient mooringReactiveDiscoveryClient(
+        LiveServices services, ApplicationContext context) {
+      return new ReactiveDiscovery(services, Eureka.reactiveDiscoveryClient(context));
     }
   }
 
@@ -94,26 +117,60 @@ public final class MooringAutoConfiguration {
     static LoadBalancerCacheBypass mooringLoadBalancerCacheBypass() {
       return new LoadBalancerCacheBypass();
     }
+
+    @Bean
+    Ejection mooringEjection(MooringProperties properties) {
+      return new Ejection(properties.ejectionTime());
+    }
   }
 
+  /**
+   * Spring Cloud and applications inject one bean of each of these types. As fallbacks, ours leave
+   * that place to another registry's starter.
+   */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnDiscoveryEnabled
-  @ConditionalOnProperty(
-      name = {
-        "mooring.registration.enabled",
-        "spring.cloud.service-registry.auto-registration.enabled"
-      },
-      matchIfMissing = true)
+  @ConditionalOnProperty(name = "mooring.registration.enabled", matchIfMissing = true)
   static class RegistrationConfiguration {
     @Bean
-    SelfRegistration mooringRegistration(
-        MooringClient client,
-        MooringProperties properties,
+    @Fallback
+    OwnRegistration mooringRegistration(
+        MooringProperties properties, ApplicationContext context, InetUtils network) {
+      return new OwnRegistration(properties.registration(), context.getEnvironment(), network);
+    }
+
+    @Bean
+    @Fallback
+    MooringServiceRegistry mooringServiceRegistry(
+        MooringClient client, MooringProperties properties) {
+      return new MooringServiceRegistry(client.registry(), properties);
+    }
+
+    /** Created after Boot's listener, so that the probe knows a new state when it is asked. */
+    @Bean
+    Readiness mooringReadiness(
+        ObjectProvider<ApplicationAvailability> availability,
         ApplicationContext context,
-        InetUtils network) {
-      OwnInstance own =
-          new OwnInstance(properties.registration(), context.getEnvironment(), network);
-      return new SelfRegistration(client.registry(), own, properties, context);
+        MooringProperties properties,
+        MooringServiceRegistry registry) {
+      availability.ifAvailable(created -> {});
+      return new Readiness(context, properties, registry::setReadiness);
+    }
+
+    @Bean
+    @Fallback
+    @ConditionalOnProperty(
+        name = "spring.cloud.service-registry.auto-registration.enabled",
+        matchIfMissing = true)
+    SelfRegistration mooringAutoServiceRegistration(
+        MooringServiceRegistry registry, OwnRegistration own, ApplicationContext context) {
+      return new SelfRegistration(registry, own, context);
+    }
+
+    @Bean
+    @ConditionalOnClass(name = "org.springframework.boot.actuate.endpoint.annotation.Endpoint")
+    static BeanPostProcessor mooringServiceRegistryEndpoint(ApplicationContext context) {
+      return new Eureka.SharedEndpoint(context);
     }
   }
 }

@@ -16,6 +16,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param timeout Time for a call, for the registration, and for the first list of a service.
  * @param failoverTimeout Time that a member may be silent before the client leaves it.
  * @param sessionTtl Time after which an application that has died leaves the registry.
+ * @param ejectionTime Time for which an instance is left out after a load-balanced call could not
+ *     connect to it. 0 turns that off.
  * @param username User to log in as.
  * @param password Password of the user.
  * @param tls Files for TLS, in PEM format.
@@ -28,6 +30,7 @@ record MooringProperties(
     @DefaultValue("10s") Duration timeout,
     @DefaultValue("2s") Duration failoverTimeout,
     @DefaultValue("15s") Duration sessionTtl,
+    @DefaultValue("15s") Duration ejectionTime,
     @Nullable String username,
     @Nullable String password,
     @DefaultValue TlsFiles tls,
@@ -44,6 +47,8 @@ record MooringProperties(
    * @param enabled Whether to register this application.
    * @param failFast Whether the application fails to start if it cannot register. Otherwise it
    *     starts, and registers when it can.
+   * @param readinessInterval Time between two checks of the actuator's health group "readiness". 0
+   *     turns them off.
    * @param name Name of the service. Defaults to spring.application.name.
    * @param id Id of this instance. Defaults to host:port.
    * @param host Host at which others reach it. Defaults to server.address, or to the first address
@@ -59,6 +64,7 @@ record MooringProperties(
   record Instance(
       @DefaultValue("true") boolean enabled,
       @DefaultValue("true") boolean failFast,
+      @DefaultValue("2s") Duration readinessInterval,
       @Nullable String name,
       @Nullable String id,
       @Nullable String host,

@@ -1,5 +1,6 @@
 package io.mooring.client.spring;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import reactor.core.publisher.Flux;
@@ -8,9 +9,11 @@ import reactor.core.publisher.Mono;
 /** Each subscription gets the list of that moment, and completes. */
 final class ReactiveDiscovery implements ReactiveDiscoveryClient {
   private final LiveServices services;
+  private final @Nullable ReactiveDiscoveryClient eureka;
 
-  ReactiveDiscovery(LiveServices services) {
+  ReactiveDiscovery(LiveServices services, @Nullable ReactiveDiscoveryClient eureka) {
     this.services = services;
+    this.eureka = eureka;
   }
 
   @Override
@@ -20,11 +23,26 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
 
   @Override
   public Flux<ServiceInstance> getInstances(String serviceId) {
-    return Mono.fromFuture(() -> services.instances(serviceId)).flatMapIterable(list -> list);
+    Flux<ServiceInstance> inEureka = eureka == null ? Flux.empty() : eureka.getInstances(serviceId);
+    return inEureka
+        .collectList()
+        .flatMap(theirs -> Mono.fromFuture(Eureka.union(services.instances(serviceId), theirs)))
+        .flatMapIterable(Ejection::filter);
   }
 
   @Override
   public Flux<String> getServices() {
     return Mono.fromFuture(services::names).flatMapIterable(list -> list);
+  }
+
+  /** The application works without Mooring, so its health does not depend on it. */
+  @Override
+  public Mono<Void> reactiveProbe() {
+    return Mono.empty();
+  }
+
+  @Override
+  public int getOrder() {
+    return eureka == null ? DEFAULT_ORDER : Eureka.UNION_ORDER;
   }
 }

@@ -1,162 +1,79 @@
 package io.mooring.client.spring;
 
-import static io.mooring.client.BlockingClient.await;
-
-import io.mooring.client.MooringException;
-import io.mooring.client.Registration;
-import io.mooring.client.Registry;
-import io.mooring.client.ServiceInstance;
-import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.spring.internal.SpringInstance;
 import java.lang.System.Logger.Level;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.springframework.boot.availability.AvailabilityChangeEvent;
-import org.springframework.boot.availability.ReadinessState;
+import java.util.function.BiConsumer;
+import org.springframework.cloud.client.discovery.event.InstancePreRegisteredEvent;
 import org.springframework.cloud.client.discovery.event.InstanceRegisteredEvent;
 import org.springframework.cloud.client.serviceregistry.AutoServiceRegistration;
+import org.springframework.cloud.client.serviceregistry.Registration;
+import org.springframework.cloud.client.serviceregistry.RegistrationLifecycle;
 import org.springframework.context.ApplicationContext;
-import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.ResolvableType;
 
 /**
- * Keeps this application in the registry, with Boot's readiness as its status. The default phase is
- * the last to start and the first to stop: the web server listens before the application appears,
- * and finishes its requests after it has left.
+ * Registers this application while its context runs, with the events and callbacks of Spring
+ * Cloud's {@code AbstractAutoServiceRegistration}, whose constructors differ between Boot 3 and 4.
+ *
+ * <p>The default phase is the last to start and the first to stop: the web server listens before
+ * the application appears, and finishes its requests after it has left.
  */
-final class SelfRegistration
-    implements SmartLifecycle,
-        AutoServiceRegistration,
-        ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
+final class SelfRegistration implements SmartLifecycle, AutoServiceRegistration {
   private static final System.Logger LOG = System.getLogger(SelfRegistration.class.getName());
-  private static final int RETRY_S = 2;
 
-  private final Registry registry;
-  private final OwnInstance own;
-  private final MooringProperties properties;
+  private final MooringServiceRegistry registry;
+  private final OwnRegistration own;
   private final ApplicationContext context;
-
-  private Status status = Status.STARTING;
-  private @Nullable Registration registration;
-
-  /** Stands for the time from one start to the next stop, so that late attempts find it over. */
-  private @Nullable Object run;
+  private volatile boolean running;
 
   SelfRegistration(
-      Registry registry,
-      OwnInstance own,
-      MooringProperties properties,
-      ApplicationContext context) {
+      MooringServiceRegistry registry, OwnRegistration own, ApplicationContext context) {
     this.registry = registry;
     this.own = own;
-    this.properties = properties;
     this.context = context;
   }
 
   @Override
   public void start() {
-    ServiceInstance instance = own.describe().orElse(null);
-    if (instance == null) {
+    if (!own.hasPort()) {
       LOG.log(
           Level.INFO, "Not registering in Mooring: no web server, no mooring.registration.port");
       return;
     }
-    Object started = new Object();
-    synchronized (this) {
-      run = started;
-    }
-    if (!properties.registration().failFast()) {
-      keepTrying(instance, started);
-      return;
-    }
-    try {
-      await(register(instance, started));
-    } catch (MooringException e) {
-      throw new IllegalStateException(
-          "cannot register in Mooring: "
-              + e.getMessage()
-              + ". Check mooring.endpoints, or set mooring.registration.fail-fast=false",
-          e);
-    }
+    Eureka.link(own, context);
+    context.publishEvent(new InstancePreRegisteredEvent(this, own));
+    callLifecycles(RegistrationLifecycle::postProcessBeforeStartRegister);
+    registry.register(
+        own,
+        () -> {
+          callLifecycles(RegistrationLifecycle::postProcessAfterStartRegister);
+          context.publishEvent(new InstanceRegisteredEvent<>(this, own));
+        });
+    running = true;
   }
 
   @Override
   public void stop() {
-    Registration leaving;
-    synchronized (this) {
-      run = null;
-      leaving = registration;
-      registration = null;
+    running = false;
+    try {
+      callLifecycles(RegistrationLifecycle::postProcessBeforeStopRegister);
+    } finally {
+      registry.deregister(own);
     }
-    if (leaving != null) {
-      leaving.close();
-    }
+    callLifecycles(RegistrationLifecycle::postProcessAfterStopRegister);
   }
 
   @Override
-  public synchronized boolean isRunning() {
-    return run != null;
+  public boolean isRunning() {
+    return running;
   }
 
-  @Override
-  public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
-    // The events of child contexts, such as that of the management server, arrive here too.
-    if (event.getSource() instanceof ApplicationContext source && !source.equals(context)) {
-      return;
-    }
-    status = event.getState() == ReadinessState.ACCEPTING_TRAFFIC ? Status.UP : Status.DOWN;
-    publishStatus();
-  }
-
-  private void keepTrying(ServiceInstance instance, Object started) {
-    if (!isAwaited(started)) {
-      return;
-    }
-    var unused =
-        register(instance, started)
-            .exceptionally(
-                failure -> {
-                  LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + failure.getMessage());
-                  CompletableFuture.delayedExecutor(RETRY_S, TimeUnit.SECONDS)
-                      .execute(() -> keepTrying(instance, started));
-                  return null;
-                });
-  }
-
-  private CompletableFuture<Void> register(ServiceInstance instance, Object started) {
-    return registry
-        .register(instance.toBuilder().status(Status.STARTING).build())
-        .thenAccept(
-            stored -> {
-              if (adopt(stored, started)) {
-                LOG.log(
-                    Level.INFO, "Registered in Mooring: " + instance.name() + "/" + instance.id());
-                context.publishEvent(
-                    new InstanceRegisteredEvent<>(this, new SpringInstance(instance)));
-              } else {
-                var unused = stored.deregister();
-              }
-            });
-  }
-
-  private synchronized boolean isAwaited(Object started) {
-    return started.equals(run) && registration == null;
-  }
-
-  private synchronized boolean adopt(Registration stored, Object started) {
-    if (!isAwaited(started)) {
-      return false;
-    }
-    registration = stored;
-    publishStatus();
-    return true;
-  }
-
-  /** The registration keeps trying by itself if the change cannot be stored now. */
-  private synchronized void publishStatus() {
-    if (registration != null && status != Status.STARTING) {
-      var unused = registration.setStatus(status);
-    }
+  /** Leaves out the beans that are written for another registry's class of registration. */
+  private void callLifecycles(BiConsumer<RegistrationLifecycle<Registration>, Registration> step) {
+    context
+        .<RegistrationLifecycle<Registration>>getBeanProvider(
+            ResolvableType.forClassWithGenerics(RegistrationLifecycle.class, Registration.class))
+        .orderedStream()
+        .forEach(lifecycle -> step.accept(lifecycle, own));
   }
 }

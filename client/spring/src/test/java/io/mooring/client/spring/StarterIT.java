@@ -2,7 +2,6 @@ package io.mooring.client.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
@@ -11,24 +10,14 @@ import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
 import io.mooring.testkit.ClientCertificates;
 import io.mooring.testkit.MooringCluster;
-import io.mooring.testkit.MooringTest;
 import java.net.URI;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -39,29 +28,8 @@ import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** Without a web server, which takes seconds to start; the example {@code discovery} has one. */
-@MooringTest
-@Timeout(300)
-class StarterIT {
-  @EnableAutoConfiguration
-  static class Application {}
-
-  private final List<ConfigurableApplicationContext> started = new ArrayList<>();
+class StarterIT extends StarterFixture {
   private final List<Status> whileStarting = new ArrayList<>();
-  private String endpoint;
-  private MooringClient mooring;
-
-  @BeforeEach
-  void connect(MooringCluster cluster) {
-    endpoint = cluster.clientUrls().get(0).toString();
-    mooring = MooringClient.builder().endpoints(endpoint).timeout(Duration.ofMinutes(1)).build();
-  }
-
-  @AfterEach
-  void close() {
-    started.forEach(ConfigurableApplicationContext::close);
-    mooring.close();
-  }
 
   @Test
   void theRegistrationFollowsTheLifeOfTheApplication() {
@@ -188,53 +156,5 @@ class StarterIT {
     assertThat(run(shop().properties("mooring.enabled=false")).getBeansOfType(MooringClient.class))
         .isEmpty();
     assertThat(statuses()).isEmpty();
-  }
-
-  private SpringApplicationBuilder shop() {
-    return application(
-        "spring.application.name=shop",
-        "mooring.registration.host=shop.example",
-        "mooring.registration.port=80");
-  }
-
-  private SpringApplicationBuilder application(String... properties) {
-    return new SpringApplicationBuilder(Application.class)
-        .web(WebApplicationType.NONE)
-        .properties(
-            "spring.main.banner-mode=off",
-            "mooring.timeout=1m",
-            "mooring.failover-timeout=1m",
-            "mooring.endpoints=" + endpoint)
-        .properties(properties);
-  }
-
-  private ConfigurableApplicationContext run(SpringApplicationBuilder application) {
-    ConfigurableApplicationContext context = application.run();
-    started.add(context);
-    return context;
-  }
-
-  private static Set<String> chosen(LoadBalancerClient balancer) {
-    return Stream.generate(() -> balancer.choose("pay").getUri().toString())
-        .limit(4)
-        .collect(Collectors.toSet());
-  }
-
-  private Registration register(ServiceInstance.Builder instance) {
-    return mooring.registry().register(instance.build()).join();
-  }
-
-  private void awaitStatuses(Status... expected) {
-    soon().until(this::statuses, List.of(expected)::equals);
-  }
-
-  private List<Status> statuses() {
-    return mooring.registry().instances("shop").join().stream()
-        .map(ServiceInstance::status)
-        .toList();
-  }
-
-  private static ConditionFactory soon() {
-    return await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10));
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.client.spring.internal;
 
 import io.mooring.client.ServiceInstance;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.springframework.cloud.client.serviceregistry.Registration;
 public final class SpringInstance implements Registration {
   private final ServiceInstance instance;
   private final URI url;
+  private volatile long ejectedUntilNs = System.nanoTime();
 
   public SpringInstance(ServiceInstance instance) {
     this.instance = instance;
@@ -22,6 +24,16 @@ public final class SpringInstance implements Registration {
             .filter(endpoint -> endpoint.getScheme().matches("(?i)https?"))
             .findFirst()
             .orElse(instance.endpoints().get(0));
+  }
+
+  /** Marks the instance as unreachable for a time. */
+  public void eject(Duration time) {
+    ejectedUntilNs = System.nanoTime() + time.toNanos();
+  }
+
+  /** Not named as a getter, so that it stays out of an application's JSON. */
+  public boolean ejected() {
+    return ejectedUntilNs - System.nanoTime() > 0;
   }
 
   @Override

@@ -1,0 +1,67 @@
+package io.mooring.client.spring;
+
+import io.mooring.client.spring.internal.SpringInstance;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.CompletionContext;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerLifecycle;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.client.loadbalancer.Response;
+
+/**
+ * Leaves out an instance to which a load-balanced call could not connect. A killed instance stays
+ * in the registry until its lease expires; this way neither later calls nor retries go to it.
+ *
+ * <p>The mark is on the instance's object, so the next change of the service's list clears it.
+ */
+final class Ejection implements LoadBalancerLifecycle<Object, Object, ServiceInstance> {
+  /** A chain of causes may be circular. */
+  private static final int MAX_CAUSES = 16;
+
+  private final Duration time;
+
+  Ejection(Duration time) {
+    this.time = time;
+  }
+
+  /** Returns the instances that are not ejected, or all if none would be left. */
+  static List<ServiceInstance> filter(List<ServiceInstance> all) {
+    if (all.stream().noneMatch(Ejection::isEjected)) {
+      return all;
+    }
+    List<ServiceInstance> left = all.stream().filter(instance -> !isEjected(instance)).toList();
+    return left.isEmpty() ? all : left;
+  }
+
+  @Override
+  public void onComplete(CompletionContext<Object, ServiceInstance, Object> call) {
+    Response<ServiceInstance> choice = call.getLoadBalancerResponse();
+    if (couldNotConnect(call.getThrowable())
+        && choice != null
+        && choice.getServer() instanceof SpringInstance instance) {
+      instance.eject(time);
+    }
+  }
+
+  @Override
+  public void onStart(Request<Object> request) {}
+
+  @Override
+  public void onStartRequest(Request<Object> request, Response<ServiceInstance> choice) {}
+
+  private static boolean isEjected(ServiceInstance instance) {
+    return instance instanceof SpringInstance ours && ours.ejected();
+  }
+
+  private static boolean couldNotConnect(@Nullable Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .anyMatch(it -> it instanceof ConnectException || it instanceof NoRouteToHostException);
+  }
+}

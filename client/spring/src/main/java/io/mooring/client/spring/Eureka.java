@@ -1,0 +1,151 @@
+package io.mooring.client.spring;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
+import org.springframework.cloud.client.serviceregistry.Registration;
+import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
+import org.springframework.cloud.client.serviceregistry.endpoint.ServiceRegistryEndpoint;
+import org.springframework.context.ApplicationContext;
+
+/**
+ * Life beside Eureka's client, while a fleet moves from one registry to the other.
+ *
+ * <p>Spring's composite client takes the first list that is not empty, which would send all traffic
+ * to the first instance that has moved. So our clients come first, and answer with the union. That
+ * asks Eureka's client on each call, which is cheap because it answers from memory.
+ */
+final class Eureka {
+  static final int UNION_ORDER = DiscoveryClient.DEFAULT_ORDER - 1;
+
+  /** Eureka knows an instance by its host name, and Mooring by its address; this links the two. */
+  private static final String INSTANCE_ID = "eureka.instance-id";
+
+  private static final String PACKAGE = "org.springframework.cloud.netflix.eureka.";
+  private static final long FIRST_LIST_WAIT_MS = 1000;
+
+  private Eureka() {}
+
+  static @Nullable DiscoveryClient discoveryClient(ApplicationContext context) {
+    return (DiscoveryClient) OptionalBeans.find(context, PACKAGE + "EurekaDiscoveryClient");
+  }
+
+  static @Nullable ReactiveDiscoveryClient reactiveDiscoveryClient(ApplicationContext context) {
+    return (ReactiveDiscoveryClient)
+        OptionalBeans.find(context, PACKAGE + "reactive.EurekaReactiveDiscoveryClient");
+  }
+
+  /** Records in the metadata which id this application has in Eureka, if it has one. */
+  static void link(Registration own, ApplicationContext context) {
+    Registration theirs = registration(context);
+    if (theirs != null && theirs.getInstanceId() != null) {
+      own.getMetadata().put(INSTANCE_ID, theirs.getInstanceId());
+    }
+  }
+
+  /** Mooring's instances, then Eureka's others. If Eureka has any, Mooring cannot fail the call. */
+  static CompletableFuture<List<ServiceInstance>> union(
+      CompletableFuture<List<ServiceInstance>> inMooring, List<ServiceInstance> inEureka) {
+    if (inEureka.isEmpty()) {
+      return inMooring;
+    }
+    return inMooring
+        .exceptionally(failure -> List.of())
+        .completeOnTimeout(List.of(), FIRST_LIST_WAIT_MS, TimeUnit.MILLISECONDS)
+        .thenApply(ours -> union(ours, inEureka));
+  }
+
+  private static List<ServiceInstance> union(
+      List<ServiceInstance> inMooring, List<ServiceInstance> inEureka) {
+    Set<String> ids = new HashSet<>();
+    Set<String> addresses = new HashSet<>();
+    for (ServiceInstance instance : inMooring) {
+      if (instance.getMetadata().containsKey(INSTANCE_ID)) {
+        ids.add(instance.getMetadata().get(INSTANCE_ID));
+      }
+      addresses.add(address(instance));
+    }
+    List<ServiceInstance> all = new ArrayList<>(inMooring);
+    for (ServiceInstance instance : inEureka) {
+      if (!ids.contains(instance.getInstanceId()) && !addresses.contains(address(instance))) {
+        all.add(instance);
+      }
+    }
+    return all;
+  }
+
+  private static String address(ServiceInstance instance) {
+    return instance.getHost() + ":" + instance.getPort();
+  }
+
+  private static @Nullable Registration registration(ApplicationContext context) {
+    return (Registration)
+        OptionalBeans.find(context, PACKAGE + "serviceregistry.EurekaRegistration");
+  }
+
+  /**
+   * Makes {@code /actuator/serviceregistry} set the status in both registries. Callers see the
+   * union, so an instance that is out of service in only one would still get their calls.
+   */
+  record SharedEndpoint(ApplicationContext context) implements BeanPostProcessor {
+    @Override
+    @SuppressWarnings("unchecked") // It is given only Eureka's own registration.
+    public Object postProcessAfterInitialization(Object bean, String name) {
+      Registration theirs = bean instanceof ServiceRegistryEndpoint ? registration(context) : null;
+      if (theirs == null
+          || !(OptionalBeans.find(context, PACKAGE + "serviceregistry.EurekaServiceRegistry")
+              instanceof ServiceRegistry<?> eureka)) {
+        return bean;
+      }
+      ServiceRegistryEndpoint endpoint =
+          new ServiceRegistryEndpoint(
+              new BothRegistries(
+                  (ServiceRegistry<Registration>) eureka,
+                  context.getBean(MooringServiceRegistry.class),
+                  context.getBean(OwnRegistration.class)));
+      endpoint.setRegistration(theirs);
+      return endpoint;
+    }
+  }
+
+  private record BothRegistries(
+      ServiceRegistry<Registration> eureka, MooringServiceRegistry mooring, Registration own)
+      implements ServiceRegistry<Registration> {
+    /** Answers as Eureka alone would: Mooring's part is not awaited, but repeated until stored. */
+    @Override
+    public void setStatus(Registration theirs, String status) {
+      try {
+        eureka.setStatus(theirs, status);
+      } finally {
+        mooring.offerStatus(own, status);
+      }
+    }
+
+    @Override
+    @SuppressWarnings("TypeParameterUnusedInFormals") // Spring's signature.
+    public <T> T getStatus(Registration theirs) {
+      return eureka.getStatus(theirs);
+    }
+
+    @Override
+    public void register(Registration theirs) {
+      eureka.register(theirs);
+    }
+
+    @Override
+    public void deregister(Registration theirs) {
+      eureka.deregister(theirs);
+    }
+
+    @Override
+    public void close() {}
+  }
+}

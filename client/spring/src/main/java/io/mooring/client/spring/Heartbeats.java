@@ -1,0 +1,71 @@
+package io.mooring.client.spring;
+
+import java.lang.System.Logger.Level;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Publishes a {@link HeartbeatEvent} with a new value after each burst of changes in the registry.
+ * Spring Cloud Gateway rebuilds its routes on it.
+ */
+final class Heartbeats implements SmartLifecycle, AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(Heartbeats.class.getName());
+  private static final long BURST_MS = 200;
+
+  private final ApplicationEventPublisher publisher;
+  private final ScheduledExecutorService thread = Threads.scheduler("mooring-heartbeat");
+  private final AtomicBoolean pending = new AtomicBoolean();
+  private volatile boolean running;
+  private long count;
+
+  Heartbeats(ApplicationEventPublisher publisher) {
+    this.publisher = publisher;
+  }
+
+  /** Does not block. A change before the context has started is announced when it has. */
+  void changed() {
+    if (!pending.getAndSet(true)) {
+      schedule();
+    }
+  }
+
+  @Override
+  public void start() {
+    running = true;
+    schedule();
+  }
+
+  @Override
+  public void stop() {
+    running = false;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  @Override
+  public void close() {
+    thread.shutdown();
+  }
+
+  private void schedule() {
+    var unused = thread.schedule(this::publish, BURST_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private void publish() {
+    if (running && pending.getAndSet(false)) {
+      try {
+        // Not a number: listeners skip a value that equals the last, which may be Eureka's count.
+        publisher.publishEvent(new HeartbeatEvent(this, "mooring-" + ++count));
+      } catch (RuntimeException e) {
+        LOG.log(Level.WARNING, "A listener of HeartbeatEvent failed", e);
+      }
+    }
+  }
+}

@@ -1,0 +1,287 @@
+package io.mooring.client.spring;
+
+import static io.mooring.client.BlockingClient.await;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.mooring.client.MooringException;
+import io.mooring.client.Registry;
+import io.mooring.client.ServiceInstance;
+import io.mooring.client.ServiceInstance.Status;
+import java.lang.System.Logger.Level;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.client.serviceregistry.Registration;
+import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
+
+/**
+ * Spring Cloud's {@link ServiceRegistry} on Mooring. It takes any {@link Registration}.
+ *
+ * <p>The status of an instance is the one given to {@link #setStatus}, unless that is {@code UP}.
+ * Otherwise it is the readiness for this application's own instance, and {@code UP} for any other.
+ * Thread-safe; nothing waits for Mooring while it holds the monitor.
+ */
+final class MooringServiceRegistry implements ServiceRegistry<Registration>, AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(MooringServiceRegistry.class.getName());
+  private static final int RETRY_S = 2;
+
+  /** The statuses of Mooring, and the words for them in Eureka's and Consul's starters. */
+  private static final Map<String, Status> STATUSES =
+      Map.of(
+          "UP", Status.UP,
+          "CANCEL_OVERRIDE", Status.UP,
+          "STARTING", Status.STARTING,
+          "DOWN", Status.DOWN,
+          "DRAINED", Status.DRAINED,
+          "OUT_OF_SERVICE", Status.DRAINED);
+
+  private final Registry registry;
+  private final MooringProperties properties;
+  private final ScheduledExecutorService retries = Threads.scheduler("mooring-registration");
+  private final Map<String, Entry> entries = new HashMap<>();
+  private Status readiness = Status.STARTING;
+
+  MooringServiceRegistry(Registry registry, MooringProperties properties) {
+    this.registry = registry;
+    this.properties = properties;
+  }
+
+  /** Registering an instance again stores its new address and metadata. */
+  @Override
+  public void register(Registration registration) {
+    register(registration, () -> {});
+  }
+
+  /** Runs {@code whenStored} in this call, or without fail-fast later on another thread. */
+  void register(Registration registration, Runnable whenStored) {
+    ServiceInstance instance = describe(registration);
+    Entry entry;
+    synchronized (this) {
+      entry = entries.computeIfAbsent(key(registration), key -> new Entry(key, instance));
+      entry.instance = instance;
+      entry.followsReadiness = registration instanceof OwnRegistration;
+    }
+    if (!properties.registration().failFast()) {
+      keepTrying(entry, whenStored);
+      return;
+    }
+    try {
+      await(store(entry));
+    } catch (MooringException e) {
+      synchronized (this) {
+        if (entry.stored == null) {
+          entries.remove(entry.key, entry);
+        }
+      }
+      throw new IllegalStateException(
+          "cannot register in Mooring: "
+              + e.getMessage()
+              + ". Check mooring.endpoints, or set mooring.registration.fail-fast=false",
+          e);
+    }
+    whenStored.run();
+  }
+
+  @Override
+  public void deregister(Registration registration) {
+    await(remove(key(registration)));
+  }
+
+  /** Returns when the status is stored. If that fails, the client goes on trying. */
+  @Override
+  public void setStatus(Registration registration, String status) {
+    Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
+    if (wanted == null) {
+      throw new IllegalArgumentException(
+          "unknown status \"" + status + "\": use UP, STARTING, DOWN or OUT_OF_SERVICE");
+    }
+    CompletableFuture<Void> stored;
+    synchronized (this) {
+      Entry entry = entries.get(key(registration));
+      if (entry == null) {
+        throw new IllegalStateException(key(registration) + " is not registered in Mooring");
+      }
+      stored = override(entry, wanted);
+    }
+    await(stored);
+  }
+
+  /** Sets a status without waiting, if the instance is registered and Mooring has that status. */
+  synchronized void offerStatus(Registration registration, String status) {
+    Entry entry = entries.get(key(registration));
+    Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
+    if (entry != null && wanted != null) {
+      var unused = override(entry, wanted);
+    }
+  }
+
+  /** The status as it was last stored, with an operator's drain; or else {@code UNKNOWN}. */
+  @Override
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Spring's signature.
+  public synchronized <T> T getStatus(Registration registration) {
+    Entry entry = entries.get(key(registration));
+    if (entry == null || entry.stored == null) {
+      return (T) "UNKNOWN";
+    }
+    Status status = entry.stored.instance().status();
+    return (T) (status == Status.DRAINED ? "OUT_OF_SERVICE" : status.name());
+  }
+
+  synchronized void setReadiness(Status status) {
+    readiness = status;
+    for (Entry entry : entries.values()) {
+      if (entry.followsReadiness) {
+        var unused = storeStatus(entry);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    retries.shutdown();
+    List<String> keys;
+    synchronized (this) {
+      keys = List.copyOf(entries.keySet());
+    }
+    await(
+        CompletableFuture.allOf(
+            keys.stream().map(this::remove).toArray(CompletableFuture<?>[]::new)));
+  }
+
+  private void keepTrying(Entry entry, Runnable whenStored) {
+    var unused =
+        store(entry)
+            .whenCompleteAsync(
+                (stored, failure) -> {
+                  if (!isCurrent(entry)) {
+                    return;
+                  }
+                  if (failure != null) {
+                    LOG.log(
+                        Level.WARNING, "Cannot register in Mooring yet: " + failure.getMessage());
+                    var unusedRetry =
+                        retries.schedule(
+                            () -> keepTrying(entry, whenStored), RETRY_S, TimeUnit.SECONDS);
+                    return;
+                  }
+                  try {
+                    whenStored.run();
+                  } catch (RuntimeException e) {
+                    LOG.log(Level.WARNING, "A listener of the registration failed", e);
+                  }
+                },
+                retries);
+  }
+
+  /** Registers or updates the instance, after the attempt that is under way. */
+  private synchronized CompletableFuture<Void> store(Entry entry) {
+    entry.attempt = entry.attempt.exceptionally(failure -> null).thenCompose(done -> write(entry));
+    return entry.attempt.copy();
+  }
+
+  private synchronized CompletableFuture<Void> write(Entry entry) {
+    if (!isCurrent(entry)) {
+      return completedFuture(null);
+    }
+    ServiceInstance instance = entry.instance.toBuilder().status(status(entry)).build();
+    if (entry.stored != null) {
+      return entry.stored.update(instance);
+    }
+    entry.registering = registry.register(instance);
+    return entry.registering.thenAccept(stored -> adopt(entry, stored, instance.status()));
+  }
+
+  private synchronized void adopt(
+      Entry entry, io.mooring.client.Registration stored, Status written) {
+    if (!isCurrent(entry)) {
+      var unused = stored.deregister();
+      return;
+    }
+    LOG.log(Level.INFO, "Registered in Mooring: " + entry.key);
+    entry.stored = stored;
+    if (status(entry) != written) {
+      var unused = storeStatus(entry);
+    }
+  }
+
+  /** Waits for two failovers at most: a shutdown should not be long because Mooring is away. */
+  private synchronized CompletableFuture<Void> remove(String key) {
+    Entry entry = entries.remove(key);
+    if (entry != null && entry.stored != null) {
+      long waitMs = 2 * properties.failoverTimeout().toMillis();
+      return entry
+          .stored
+          .deregister()
+          .copy()
+          .completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS);
+    }
+    if (entry != null && entry.registering != null) {
+      entry.registering.cancel(false);
+    }
+    return completedFuture(null);
+  }
+
+  private CompletableFuture<Void> override(Entry entry, Status status) {
+    entry.override = status;
+    return storeStatus(entry);
+  }
+
+  /** The client repeats the change until it is stored. A first registration carries it along. */
+  private CompletableFuture<Void> storeStatus(Entry entry) {
+    return entry.stored == null ? completedFuture(null) : entry.stored.setStatus(status(entry));
+  }
+
+  private Status status(Entry entry) {
+    return entry.override == Status.UP && entry.followsReadiness ? readiness : entry.override;
+  }
+
+  private synchronized boolean isCurrent(Entry entry) {
+    return entry.equals(entries.get(entry.key));
+  }
+
+  private static ServiceInstance describe(Registration registration) {
+    if (registration instanceof OwnRegistration own) {
+      return own.describe();
+    }
+    String url = (registration.isSecure() ? "https://" : "http://") + address(registration);
+    Map<String, String> metadata = registration.getMetadata();
+    return ServiceInstance.builder(registration.getServiceId(), url)
+        .id(id(registration))
+        .metadata(metadata == null ? Map.of() : metadata)
+        .build();
+  }
+
+  private static String key(Registration registration) {
+    return registration.getServiceId() + "/" + id(registration);
+  }
+
+  private static String id(Registration registration) {
+    String id = registration.getInstanceId();
+    return id != null ? id : address(registration);
+  }
+
+  private static String address(Registration registration) {
+    return OwnRegistration.bracketed(registration.getHost()) + ":" + registration.getPort();
+  }
+
+  /** One instance, from {@code register} to {@code deregister}. Guarded by the registry. */
+  private static final class Entry {
+    final String key;
+    ServiceInstance instance;
+    boolean followsReadiness;
+    Status override = Status.UP;
+    CompletableFuture<Void> attempt = completedFuture(null);
+    @Nullable CompletableFuture<io.mooring.client.Registration> registering;
+    io.mooring.client.@Nullable Registration stored;
+
+    Entry(String key, ServiceInstance instance) {
+      this.key = key;
+      this.instance = instance;
+    }
+  }
+}

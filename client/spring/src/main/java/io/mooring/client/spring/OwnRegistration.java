@@ -1,0 +1,155 @@
+package io.mooring.client.spring;
+
+import io.mooring.client.ServiceInstance;
+import java.net.InetAddress;
+import java.net.URI;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.cloud.client.serviceregistry.Registration;
+import org.springframework.cloud.commons.util.InetUtils;
+import org.springframework.core.env.Environment;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * This application as Spring Cloud's {@link Registration}. It learns about the web server from
+ * properties, because the server's classes moved between Boot 3 and 4.
+ */
+final class OwnRegistration implements Registration {
+  private final MooringProperties.Instance given;
+  private final Environment environment;
+  private final Supplier<String> host;
+  private final Map<String, String> metadata;
+
+  OwnRegistration(MooringProperties.Instance given, Environment environment, InetUtils network) {
+    this.given = given;
+    this.environment = environment;
+    host = SingletonSupplier.of(() -> bracketed(findHost(network)))::obtain;
+    metadata = new ConcurrentHashMap<>(given.metadata());
+    Optional.ofNullable(given.weight()).ifPresent(it -> metadata.put("weight", it.toString()));
+    Optional.ofNullable(either(given.zone(), "spring.cloud.loadbalancer.zone"))
+        .ifPresent(zone -> metadata.put("zone", zone));
+  }
+
+  /** Call it when the web server has started. */
+  ServiceInstance describe() {
+    if (name() == null) {
+      throw new IllegalStateException(
+          "to register in Mooring, set spring.application.name or mooring.registration.name;"
+              + " or set mooring.registration.enabled=false");
+    }
+    ServiceInstance.Builder builder =
+        ServiceInstance.builder(getServiceId(), url()).id(getInstanceId());
+    // The key that Eureka's client sets for an actuator on a port of its own.
+    int managementPort = environment.getProperty("local.management.port", Integer.class, -1);
+    if (managementPort > 0 && managementPort != serverPort()) {
+      builder.metadata("management.port", Integer.toString(managementPort));
+    }
+    given.endpoints().forEach(builder::endpoint);
+    Optional.ofNullable(given.version()).ifPresent(builder::version);
+    return builder.metadata(metadata).build();
+  }
+
+  /** Whether a port is set, or a web server listens; with {@code server.port=-1} none does. */
+  boolean hasPort() {
+    return given.port() != null || serverPort() > 0;
+  }
+
+  @Override
+  public String getServiceId() {
+    return Objects.requireNonNullElse(name(), "application");
+  }
+
+  @Override
+  public String getInstanceId() {
+    return given.id() != null ? given.id() : getHost() + ":" + getPort();
+  }
+
+  @Override
+  public String getHost() {
+    return host.get();
+  }
+
+  /** Before the web server has started, this is the port that it is told to use. */
+  @Override
+  public int getPort() {
+    if (given.port() != null) {
+      return given.port();
+    }
+    return hasPort() ? serverPort() : environment.getProperty("server.port", Integer.class, 8080);
+  }
+
+  @Override
+  public boolean isSecure() {
+    return getScheme().matches("(?i)https|grpcs");
+  }
+
+  @Override
+  public URI getUri() {
+    return URI.create(url());
+  }
+
+  /** Mutable. Changes are stored by the next {@code ServiceRegistry.register}. */
+  @Override
+  public Map<String, String> getMetadata() {
+    return metadata;
+  }
+
+  @Override
+  public String getScheme() {
+    if (given.scheme() != null) {
+      return given.scheme();
+    }
+    // Boot serves TLS as soon as any of these is set, unless `enabled` says otherwise.
+    Binder binder = Binder.get(environment);
+    Bindable<Map<String, Object>> any = Bindable.mapOf(String.class, Object.class);
+    boolean tls =
+        binder
+            .bind("server.ssl.enabled", Boolean.class)
+            .orElseGet(() -> binder.bind("server.ssl", any).isBound());
+    return tls ? "https" : "http";
+  }
+
+  private String url() {
+    return getScheme() + "://" + getHost() + ":" + getPort();
+  }
+
+  private @Nullable String name() {
+    return either(given.name(), "spring.application.name");
+  }
+
+  private int serverPort() {
+    return environment.getProperty("local.server.port", Integer.class, -1);
+  }
+
+  private String findHost(InetUtils network) {
+    if (given.host() != null) {
+      return given.host();
+    }
+    InetAddress address =
+        Binder.get(environment)
+            .bind("server.address", InetAddress.class)
+            .orElseGet(network::findFirstNonLoopbackAddress);
+    if (address != null && address.isAnyLocalAddress()) {
+      address = network.findFirstNonLoopbackAddress();
+    }
+    if (address == null) {
+      throw new IllegalStateException("no address to register: set mooring.registration.host");
+    }
+    return address.getHostAddress();
+  }
+
+  /** An IPv6 address needs brackets in a URL. */
+  static String bracketed(String host) {
+    return host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
+  }
+
+  private @Nullable String either(@Nullable String value, String property) {
+    return value != null ? value : environment.getProperty(property);
+  }
+}

@@ -1,0 +1,135 @@
+package io.mooring.client.spring;
+
+import io.mooring.client.ServiceInstance.Status;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Reports the status of this application: {@code UP} while it accepts traffic and its readiness
+ * probe passes, otherwise {@code DOWN}. Boot announces the first by events; the probe is polled.
+ */
+final class Readiness
+    implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>>,
+        SmartLifecycle,
+        AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(Readiness.class.getName());
+
+  private final ApplicationContext context;
+  private final Duration interval;
+  private final Duration timeout;
+  private final Consumer<Status> listener;
+  private final ScheduledExecutorService thread = Threads.scheduler("mooring-readiness");
+
+  private @Nullable ReadinessProbe probe;
+  private boolean running;
+  private @Nullable ReadinessState state;
+  private Status status = Status.STARTING;
+  private @Nullable Future<?> polling;
+
+  /** Counts the changes of state, so that the result of a check from before one is dropped. */
+  private long epoch;
+
+  Readiness(ApplicationContext context, MooringProperties properties, Consumer<Status> listener) {
+    this.context = context;
+    this.interval = properties.registration().readinessInterval();
+    this.timeout = properties.timeout();
+    this.listener = listener;
+  }
+
+  @Override
+  public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
+    // The events of child contexts, such as that of the management server, arrive here too.
+    if (event.getSource() instanceof ApplicationContext source && !source.equals(context)) {
+      return;
+    }
+    state = event.getState();
+    follow();
+  }
+
+  @Override
+  public void start() {
+    ReadinessProbe found = interval.toMillis() > 0 ? ReadinessProbe.find(context) : null;
+    synchronized (this) {
+      probe = found;
+      running = true;
+      follow();
+    }
+  }
+
+  @Override
+  public synchronized void stop() {
+    running = false;
+    follow();
+  }
+
+  @Override
+  public synchronized boolean isRunning() {
+    return running;
+  }
+
+  @Override
+  public void close() {
+    thread.shutdown();
+  }
+
+  private void follow() {
+    long since = ++epoch;
+    if (polling != null) {
+      polling.cancel(false);
+    }
+    if (!running || state == null) {
+      return;
+    }
+    ReadinessProbe polled = probe;
+    if (state != ReadinessState.ACCEPTING_TRAFFIC) {
+      report(since, Status.DOWN, "the application refuses traffic");
+    } else if (polled == null) {
+      report(since, Status.UP, "the application accepts traffic");
+    } else {
+      polling =
+          thread.scheduleWithFixedDelay(
+              () -> check(polled, since), 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void check(ReadinessProbe polled, long since) {
+    CompletableFuture<Void> answered = new CompletableFuture<>();
+    var unused =
+        answered
+            .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+            .exceptionally(
+                late -> {
+                  report(since, Status.DOWN, "the readiness probe does not answer");
+                  return null;
+                });
+    Status result = Status.DOWN;
+    String reason;
+    try {
+      result = polled.passes() ? Status.UP : Status.DOWN;
+      reason = result == Status.UP ? "the readiness probe passes" : "the readiness probe fails";
+    } catch (RuntimeException | Error e) { // An escaping one would end the polling.
+      reason = "the readiness probe throws " + e;
+    }
+    answered.complete(null);
+    report(since, result, reason);
+  }
+
+  private synchronized void report(long since, Status now, String reason) {
+    if (since == epoch && now != status) {
+      LOG.log(Level.INFO, "Status for Mooring is " + now + ": " + reason);
+      status = now;
+      listener.accept(now);
+    }
+  }
+}

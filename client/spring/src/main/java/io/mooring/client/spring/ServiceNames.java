@@ -1,0 +1,139 @@
+package io.mooring.client.spring;
+
+import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.Watch;
+import io.mooring.client.WatchEvent;
+import io.mooring.client.WatchListener;
+import io.mooring.client.WatchUpdate;
+import io.mooring.client.Watcher;
+import io.mooring.client.internal.RegistryKeys;
+import java.lang.System.Logger.Level;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names of all services that have an instance of any status. The watches for them receive every
+ * change in the registry, so they start only at the first question. Thread-safe.
+ */
+final class ServiceNames implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(ServiceNames.class.getName());
+  private static final int RETRY_S = 5;
+
+  private final MooringClient client;
+  private final Runnable onChange;
+  private final List<Directory> directories =
+      List.of(new Directory(RegistryKeys.SERVING), new Directory(RegistryKeys.STANDBY));
+  private @Nullable CompletableFuture<?> firstAttempt;
+  private boolean closed;
+
+  ServiceNames(MooringClient client, Runnable onChange) {
+    this.client = client;
+    this.onChange = onChange;
+  }
+
+  /** The last known names. Never fails, and waits only for the first attempt to list them. */
+  synchronized CompletableFuture<SortedSet<String>> get() {
+    if (firstAttempt == null) {
+      firstAttempt =
+          CompletableFuture.allOf(
+              directories.stream().map(Directory::watch).toArray(CompletableFuture<?>[]::new));
+    }
+    return firstAttempt.handle(
+        (listed, failure) -> {
+          SortedSet<String> names = new TreeSet<>();
+          directories.forEach(directory -> names.addAll(directory.names));
+          return names;
+        });
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    for (Directory directory : directories) {
+      if (directory.watcher != null) {
+        directory.watcher.close();
+      }
+    }
+  }
+
+  /** The keys {@code PREFIX/NAME/ID} of one prefix. */
+  private final class Directory implements WatchListener {
+    private final String prefix;
+    private final Map<String, Set<String>> idsByName = new HashMap<>();
+    private volatile Set<String> names = Set.of();
+    private volatile boolean failing;
+    private @Nullable Watcher watcher;
+
+    Directory(String prefix) {
+      this.prefix = prefix;
+    }
+
+    CompletableFuture<Void> watch() {
+      synchronized (ServiceNames.this) {
+        if (closed) {
+          return CompletableFuture.completedFuture(null);
+        }
+        watcher = client.watch(Watch.prefix(prefix).withListing(), this);
+        return watcher.ready().whenComplete((listed, failure) -> report(failure));
+      }
+    }
+
+    @Override
+    public void onUpdate(WatchUpdate update) {
+      failing = false;
+      for (WatchEvent event : update.events()) {
+        String[] path = event.key().toString().substring(prefix.length()).split("/", -1);
+        if (path.length != 2 || !isSegment(path[0]) || !isSegment(path[1])) {
+          continue;
+        }
+        Set<String> ids = idsByName.computeIfAbsent(path[0], name -> new HashSet<>());
+        if (event.type() == WatchEvent.Type.PUT) {
+          ids.add(path[1]);
+        } else {
+          ids.remove(path[1]);
+          idsByName.remove(path[0], Set.of());
+        }
+      }
+      if (!names.equals(idsByName.keySet())) {
+        names = Set.copyOf(idsByName.keySet());
+        onChange.run();
+      }
+    }
+
+    @Override
+    public void onError(MooringException error) {
+      if (error.reason() != Reason.CLOSED) {
+        report(error);
+        idsByName.clear(); // The next watch lists all keys again.
+        CompletableFuture.delayedExecutor(RETRY_S, TimeUnit.SECONDS).execute(this::watchAgain);
+      }
+    }
+
+    private void watchAgain() {
+      var unused = watch();
+    }
+
+    private void report(@Nullable Throwable failure) {
+      if (failure != null && !failing) {
+        failing = true;
+        LOG.log(
+            Level.WARNING,
+            "Cannot list the services below " + prefix + "; trying again: " + failure.getMessage());
+      }
+    }
+  }
+
+  private static boolean isSegment(String text) {
+    return !text.isEmpty() && text.chars().noneMatch(Character::isISOControl);
+  }
+}

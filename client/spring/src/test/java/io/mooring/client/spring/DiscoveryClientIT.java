@@ -1,0 +1,114 @@
+package io.mooring.client.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.client.Registration;
+import io.mooring.client.ServiceInstance;
+import io.mooring.client.ServiceInstance.Status;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** What Spring Cloud's load balancer and gateway expect of a discovery client. */
+@Tag("long")
+class DiscoveryClientIT extends StarterFixture {
+  @Test
+  void aListenerOfHeartbeatsLearnsEveryChange() {
+    AtomicReference<List<String>> routes = new AtomicReference<>();
+    List<Object> values = new CopyOnWriteArrayList<>();
+    ConfigurableApplicationContext context = run(application());
+    DiscoveryClient discovery = context.getBean(DiscoveryClient.class);
+    context.addApplicationListener(
+        event -> {
+          if (event instanceof HeartbeatEvent heartbeat) {
+            values.add(heartbeat.getValue());
+            routes.set(
+                discovery.getServices().stream()
+                    .map(name -> name + "=" + discovery.getInstances(name).size())
+                    .toList());
+          }
+        });
+    assertThat(discovery.getServices()).isEmpty();
+    mooring.blocking().put("/services/no-instance", "");
+
+    Registration first =
+        register(ServiceInstance.builder("pay", "http://a:1").status(Status.STARTING));
+    soon().until(routes::get, List.of("pay=0")::equals);
+    first.setStatus(Status.UP).join();
+    soon().until(routes::get, List.of("pay=1")::equals);
+    Registration second = register(ServiceInstance.builder("pay", "http://b:1"));
+    soon().until(routes::get, List.of("pay=2")::equals);
+    first.close();
+    second.close();
+    soon().until(routes::get, List.of()::equals);
+    assertThat(values).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void theCaseOfANameCountsOnlyBetweenServicesThatExist() {
+    register(ServiceInstance.builder("pay", "http://lower:1"));
+    register(ServiceInstance.builder("Stock", "http://mixed:1"));
+    ConfigurableApplicationContext context = run(application());
+    DiscoveryClient discovery = context.getBean(DiscoveryClient.class);
+    LoadBalancerClient balancer = context.getBean(LoadBalancerClient.class);
+
+    assertThat(balancer.choose("PAY").getHost()).isEqualTo("lower");
+    assertThat(balancer.choose("stock").getHost()).isEqualTo("mixed");
+
+    Registration upper = register(ServiceInstance.builder("PAY", "http://upper:1"));
+    soon().until(() -> balancer.choose("PAY").getHost(), "upper"::equals);
+    assertThat(balancer.choose("pay").getHost()).isEqualTo("lower");
+    upper.setStatus(Status.DOWN).join();
+    soon().until(() -> discovery.getInstances("PAY"), List::isEmpty);
+  }
+
+  @Test
+  void anInstanceThatRefusesConnectionsIsLeftOutUnlessAllDo() {
+    register(ServiceInstance.builder("pay", "http://a:1"));
+    register(ServiceInstance.builder("pay", "http://b:1"));
+    LoadBalancerClient balancer =
+        run(application("mooring.ejection-time=1h")).getBean(LoadBalancerClient.class);
+
+    fail(balancer, new IOException("a fault of this request"));
+    assertThat(chosen(balancer)).hasSize(2);
+    String refused = fail(balancer, new IOException(new ConnectException()));
+    assertThat(chosen(balancer)).hasSize(1).doesNotContain(refused);
+    fail(balancer, new ConnectException());
+    assertThat(chosen(balancer)).hasSize(2);
+  }
+
+  @Test
+  void anEjectedInstanceReturns() {
+    register(ServiceInstance.builder("pay", "http://a:1"));
+    register(ServiceInstance.builder("pay", "http://b:1"));
+    LoadBalancerClient balancer =
+        run(application("mooring.ejection-time=100ms")).getBean(LoadBalancerClient.class);
+
+    String refused = fail(balancer, new ConnectException());
+    soon().until(() -> chosen(balancer).contains(refused));
+  }
+
+  /** Makes one call fail, and returns the URL of its instance. */
+  private static String fail(LoadBalancerClient balancer, IOException failure) {
+    AtomicReference<String> called = new AtomicReference<>();
+    assertThatThrownBy(
+            () ->
+                balancer.execute(
+                    "pay",
+                    instance -> {
+                      called.set(instance.getUri().toString());
+                      throw failure;
+                    }))
+        .isSameAs(failure);
+    return called.get();
+  }
+}
