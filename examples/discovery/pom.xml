@@ -12,13 +12,17 @@
 
   <modules>
     <module>greeter</module>
+    <module>gateway</module>
     <module>shop</module>
+    <module>eureka</module>
   </modules>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <mooring.version>0.1.0-SNAPSHOT</mooring.version>
+    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-cloud.version>2026.0.0</spring-cloud.version>
   </properties>
 
   <build>
@@ -34,4 +38,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>boot3</id>
+      <properties>
+        <spring-boot.version>3.5.16</spring-boot.version>
+        <spring-cloud.version>2025.0.0</spring-cloud.version>
+      </properties>
+    </profile>
+  </profiles>
 </project>

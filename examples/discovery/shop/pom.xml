@@ -12,11 +12,6 @@
 
   <artifactId>shop</artifactId>
 
-  <properties>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring-cloud.version>2026.0.0</spring-cloud.version>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -45,6 +40,15 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <!-- With it the load balancer repeats a failed GET on another instance. -->
+      <groupId>org.springframework.retry</groupId>
+      <artifactId>spring-retry</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
@@ -79,7 +83,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The test runs the jars of both services. -->
+        <!-- The test runs the jars of the services. -->
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
@@ -96,14 +100,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>boot3</id>
-      <properties>
-        <spring-boot.version>3.5.16</spring-boot.version>
-        <spring-cloud.version>2025.0.0</spring-cloud.version>
-      </properties>
-    </profile>
-  </profiles>
 </project>

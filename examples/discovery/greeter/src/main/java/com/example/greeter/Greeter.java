@@ -4,6 +4,7 @@ import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
+import java.time.Duration;
 
 /** A Vert.x service that answers with its name. Start as many as you like. */
 public final class Greeter {
@@ -15,7 +16,11 @@ public final class Greeter {
       System.exit(2);
     }
     String name = args[0];
-    MooringClient mooring = MooringClient.connect(args.length > 1 ? args[1] : "localhost:2379");
+    MooringClient mooring =
+        MooringClient.builder()
+            .endpoints(args.length > 1 ? args[1] : "localhost:2379")
+            .timeout(Duration.ofMinutes(1))
+            .build();
     // A closed client leaves the registry at once; a killed one when its session expires.
     Runtime.getRuntime().addShutdownHook(new Thread(mooring::close));
 
