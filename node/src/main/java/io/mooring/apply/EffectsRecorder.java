@@ -3,7 +3,7 @@ package io.mooring.apply;
 import io.mooring.api.internalpb.IssueToken;
 import io.mooring.base.Resources;
 import io.mooring.machine.Effects;
-import io.mooring.machine.mvcc.RevisionCost;
+import io.mooring.machine.mvcc.Footprint;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -86,14 +86,14 @@ final class EffectsRecorder implements Effects {
       byte @Nullable [] previous,
       boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.put(key, payload, previous, previousKnown));
-    changeBytes += RevisionCost.CHANGE_BYTES + key.length + payload.length;
+    changeBytes += Footprint.CHANGE_BYTES + key.length + payload.length;
     countPrevious(previous);
   }
 
   @Override
   public void delete(long revision, byte[] key, byte @Nullable [] previous, boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.delete(key, previous, previousKnown));
-    changeBytes += RevisionCost.CHANGE_BYTES + key.length;
+    changeBytes += Footprint.CHANGE_BYTES + key.length;
     countPrevious(previous);
   }
 

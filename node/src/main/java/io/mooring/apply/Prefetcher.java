@@ -4,14 +4,13 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.RequestOp;
-import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.Footprint;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Committed;
 import io.mooring.raft.core.Entry;
@@ -196,33 +195,14 @@ public final class Prefetcher {
         snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.nothing(), GROUP_KEYS), false);
   }
 
-  /** Visits the keys that a command may read. */
+  /** Visits the keys that a command may read. Only the member that replies reads its ranges. */
   static void forEachKey(Command command, Consumer<Read> visitor) {
-    if (command.hasPut()) {
-      visitor.accept(readOf(command.getPut()));
-    } else if (command.hasDeleteRange()) {
-      visitor.accept(readOf(command.getDeleteRange()));
-    } else if (command.hasTxn()) {
-      forEachKey(command.getTxn(), visitor);
-    } else if (command.hasLeaseRevoke()) {
-      visitor.accept(readOfLease(command.getLeaseRevoke().getID()));
-    } else if (command.hasExpireLeases()) {
-      command.getExpireLeases().getIdsList().forEach(id -> visitor.accept(readOfLease(id)));
-    }
-  }
-
-  private static void forEachKey(TxnRequest txn, Consumer<Read> visitor) {
-    for (Compare compare : txn.getCompareList()) {
+    Footprint footprint = Footprint.of(command);
+    for (Compare compare : footprint.compares()) {
       visitor.accept(new Key(compare.getKey(), compare.getTarget() == Compare.CompareTarget.VALUE));
     }
-    // Most transactions succeed, and the other branch usually reads the keys that were compared.
-    for (RequestOp op : txn.getSuccessList()) {
-      switch (op.getRequestCase()) {
-        case REQUEST_PUT -> visitor.accept(readOf(op.getRequestPut()));
-        case REQUEST_DELETE_RANGE -> visitor.accept(readOf(op.getRequestDeleteRange()));
-        case REQUEST_TXN -> forEachKey(op.getRequestTxn(), visitor);
-        case REQUEST_RANGE, REQUEST_NOT_SET -> {} // only the member that replies reads a range
-      }
-    }
+    footprint.puts().forEach(put -> visitor.accept(readOf(put)));
+    footprint.deletes().forEach(delete -> visitor.accept(readOf(delete)));
+    footprint.endedLeases().forEach(id -> visitor.accept(readOfLease(id)));
   }
 }

@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
+import io.mooring.raft.Proposals;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -38,6 +39,7 @@ public final class AutoCompaction {
 
   private final Loop loop;
   private final Consensus consensus;
+  private final Proposals proposals;
   private final long memberId;
   private final boolean periodic;
 
@@ -58,9 +60,15 @@ public final class AutoCompaction {
   private boolean stopped;
 
   private AutoCompaction(
-      Loop loop, Consensus consensus, long memberId, boolean periodic, long retention) {
+      Loop loop,
+      Consensus consensus,
+      Proposals proposals,
+      long memberId,
+      boolean periodic,
+      long retention) {
     this.loop = loop;
     this.consensus = consensus;
+    this.proposals = proposals;
     this.memberId = memberId;
     this.periodic = periodic;
     this.retention = retention;
@@ -68,14 +76,14 @@ public final class AutoCompaction {
 
   /** Keeps the history of a retention time. */
   public static AutoCompaction periodic(
-      Loop loop, Consensus consensus, long memberId, long retentionNs) {
-    return new AutoCompaction(loop, consensus, memberId, true, retentionNs);
+      Loop loop, Consensus consensus, Proposals proposals, long memberId, long retentionNs) {
+    return new AutoCompaction(loop, consensus, proposals, memberId, true, retentionNs);
   }
 
   /** Keeps a number of revisions. */
   public static AutoCompaction byRevision(
-      Loop loop, Consensus consensus, long memberId, long revisions) {
-    return new AutoCompaction(loop, consensus, memberId, false, revisions);
+      Loop loop, Consensus consensus, Proposals proposals, long memberId, long revisions) {
+    return new AutoCompaction(loop, consensus, proposals, memberId, false, revisions);
   }
 
   /** Starts the schedule. Any thread. */
@@ -171,7 +179,7 @@ public final class AutoCompaction {
       return Future.succeededFuture();
     }
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
-    return consensus
+    return proposals
         .propose(
             loop,
             Command.newBuilder().setByMember(true).setCompaction(request).build(),

@@ -1,5 +1,6 @@
 package io.mooring.console;
 
+import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Histogram;
 import io.mooring.base.Resources;
@@ -8,7 +9,6 @@ import io.mooring.peer.PeerMeter;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
-import io.mooring.read.StoreCapacity;
 import io.mooring.read.StoreFigures;
 import io.mooring.service.MemberInfo;
 import io.mooring.watch.WatchHub;

@@ -14,6 +14,7 @@ import io.mooring.machine.CommandCodec;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.raft.Consensus;
+import io.mooring.raft.Proposals;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -97,18 +98,24 @@ public final class LeaseExpiry implements LeaseSink {
    * Prepares lease expiry; nothing runs before {@link #start}.
    *
    * @param loop the event loop that everything runs on
+   * @param proposals takes expiries and checkpoints
    * @param memberId this member's id
    * @param expiryNs returns the time that this member has spent on applying expiries so far
    */
   public LeaseExpiry(
-      Loop loop, Consensus consensus, long memberId, LeaseTiming timing, LongSupplier expiryNs) {
+      Loop loop,
+      Consensus consensus,
+      Proposals proposals,
+      long memberId,
+      LeaseTiming timing,
+      LongSupplier expiryNs) {
     this.loop = loop;
     this.consensus = consensus;
     this.memberId = memberId;
     this.timing = timing;
     this.deltas = new Mailbox<>(loop, timing.maxWaiting(), this::onDeltas);
     this.requests = new Mailbox<>(loop, timing.maxWaiting(), this::onRequests);
-    this.lessor = new Lessor(loop, consensus, timing, meter, expiryNs);
+    this.lessor = new Lessor(loop, consensus, proposals, timing, meter, expiryNs);
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
 

@@ -12,6 +12,7 @@ import io.mooring.machine.View;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
 import io.mooring.raft.Consensus;
+import io.mooring.raft.Proposals;
 import io.vertx.core.Future;
 import it.unimi.dsi.fastutil.longs.Long2IntOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
@@ -61,6 +62,7 @@ final class Lessor {
 
   private final Loop loop;
   private final Consensus consensus;
+  private final Proposals proposals;
   private final LeaseTiming timing;
   private final LeaseMeter meter;
   private final CheckpointInterval checkpointInterval;
@@ -103,9 +105,15 @@ final class Lessor {
    * @param expiryNs see {@link LeaseExpiry}
    */
   Lessor(
-      Loop loop, Consensus consensus, LeaseTiming timing, LeaseMeter meter, LongSupplier expiryNs) {
+      Loop loop,
+      Consensus consensus,
+      Proposals proposals,
+      LeaseTiming timing,
+      LeaseMeter meter,
+      LongSupplier expiryNs) {
     this.loop = loop;
     this.consensus = consensus;
+    this.proposals = proposals;
     this.timing = timing;
     this.meter = meter;
     this.checkpointInterval = new CheckpointInterval(timing.checkpointNs());
@@ -667,7 +675,7 @@ final class Lessor {
   }
 
   private Future<Outcome> propose(Command command) {
-    return consensus.propose(loop, command, loop.nowNs() + timing.requestTimeoutNs());
+    return proposals.propose(loop, command, loop.nowNs() + timing.requestTimeoutNs());
   }
 
   private static long seconds(long count) {

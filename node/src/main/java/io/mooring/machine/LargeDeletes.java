@@ -2,13 +2,12 @@ package io.mooring.machine;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
-import io.mooring.api.etcdserverpb.RequestOp;
-import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.DeleteTarget;
+import io.mooring.machine.mvcc.Footprint;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,29 +32,13 @@ final class LargeDeletes {
    */
   static List<DeleteTarget> of(
       Command command, VersionReader newest, LongPredicate leaseExists, int minKeys) {
-    return switch (command.getBodyCase()) {
-      case DELETE_RANGE -> ranges(List.of(command.getDeleteRange()), newest, minKeys);
-      case TXN -> ranges(deletesOf(command.getTxn(), new ArrayList<>()), newest, minKeys);
-      case LEASE_REVOKE ->
-          leases(List.of(command.getLeaseRevoke().getID()), newest, leaseExists, minKeys);
-      case EXPIRE_LEASES ->
-          leases(command.getExpireLeases().getIdsList(), newest, leaseExists, minKeys);
-      default -> List.of();
-    };
-  }
-
-  private static List<DeleteRangeRequest> deletesOf(
-      TxnRequest txn, List<DeleteRangeRequest> found) {
-    for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
-      for (RequestOp op : branch) {
-        if (op.hasRequestDeleteRange()) {
-          found.add(op.getRequestDeleteRange());
-        } else if (op.hasRequestTxn()) {
-          deletesOf(op.getRequestTxn(), found);
-        }
-      }
+    Footprint footprint = Footprint.of(command);
+    if (!footprint.isUnbounded()) {
+      return List.of();
     }
-    return found;
+    return footprint.deletes().isEmpty()
+        ? leases(footprint.endedLeases(), newest, leaseExists, minKeys)
+        : ranges(footprint.deletes(), newest, minKeys);
   }
 
   private static List<DeleteTarget> ranges(

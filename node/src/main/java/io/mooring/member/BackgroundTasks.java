@@ -1,12 +1,14 @@
 package io.mooring.member;
 
+import io.mooring.admission.Admission;
+import io.mooring.admission.DiskSpace;
+import io.mooring.admission.SpaceAlarms;
+import io.mooring.admission.SpaceQuota;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.ClusterReporter;
 import io.mooring.background.CorruptionCheck;
-import io.mooring.background.DiskSpace;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
-import io.mooring.background.SpaceAlarms;
 import io.mooring.base.Check;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
@@ -20,7 +22,6 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
-import io.mooring.read.SpaceQuota;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +67,7 @@ final class BackgroundTasks {
   /** Builds the tasks, on their loop. */
   LeaseVerticle.Tasks build(Loop loop) {
     RaftDriver raft = core.raft();
-    Consensus guarded = core.guardedRaft(readers);
+    Admission admission = new Admission(core.admission(readers), 0);
     long memberId = core.info().memberId();
     SpaceQuota quota = core.quota();
     LeaseTiming timing = LeaseTiming.of(core.config().timing().electionTimeoutNs());
@@ -88,7 +89,7 @@ final class BackgroundTasks {
             core.disk()::isFull);
     List<Task> whileServing = new ArrayList<>();
     whileServing.add(new Task(reporter::serving, reporter::stop));
-    compaction = compaction(loop, guarded, memberId, core.config().compaction());
+    compaction = compaction(loop, raft, admission, memberId, core.config().compaction());
     if (compaction != null) {
       whileServing.add(new Task(compaction::start, compaction::stop));
     }
@@ -96,7 +97,8 @@ final class BackgroundTasks {
     whileServing.add(new Task(corruption::start, corruption::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(space::start, space::stop));
-    leases = new LeaseExpiry(loop, guarded, memberId, timing, core.apply().meter()::expiryNs);
+    leases =
+        new LeaseExpiry(loop, raft, admission, memberId, timing, core.apply().meter()::expiryNs);
     List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
     int guardPercent = core.config().limits().leaseExpiryGuard();
     if (guardPercent > 0 || !prefixes.isEmpty()) {
@@ -123,11 +125,17 @@ final class BackgroundTasks {
   }
 
   private static @Nullable AutoCompaction compaction(
-      Loop loop, Consensus raft, long memberId, NodeConfig.Compaction settings) {
+      Loop loop,
+      Consensus raft,
+      Admission admission,
+      long memberId,
+      NodeConfig.Compaction settings) {
     return switch (settings.mode()) {
       case OFF -> null;
-      case PERIODIC -> AutoCompaction.periodic(loop, raft, memberId, settings.retention());
-      case REVISION -> AutoCompaction.byRevision(loop, raft, memberId, settings.retention());
+      case PERIODIC ->
+          AutoCompaction.periodic(loop, raft, admission, memberId, settings.retention());
+      case REVISION ->
+          AutoCompaction.byRevision(loop, raft, admission, memberId, settings.retention());
     };
   }
 }

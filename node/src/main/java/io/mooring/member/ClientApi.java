@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.auth.Logins;
 import io.mooring.backup.StoreScans;
@@ -45,8 +46,6 @@ import io.mooring.net.http.StatusPages;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
-import io.mooring.read.RevisionLimit;
-import io.mooring.read.StoreCapacity;
 import io.mooring.registry.Catalogue;
 import io.mooring.service.ClusterService;
 import io.mooring.service.DebugVariables;
@@ -277,14 +276,8 @@ final class ClientApi {
             LeaseService.minTtlSeconds(timing.heartbeatMs(), timing.electionTimeoutMs()),
             new SecureRandom()::nextLong),
         new ServiceFactory.Cluster(
-            consensus, core.guardedRaft(readers), core.network().leaderClient(), leases),
-        new ServiceFactory.Store(
-            apply::view,
-            apply::addEventSink,
-            core.storage().pins(),
-            readers,
-            core.quota(),
-            core.disk()::isFull),
+            consensus, core.admission(readers), core.network().leaderClient(), leases),
+        new ServiceFactory.Store(apply::view, apply::addEventSink, core.storage().pins(), readers),
         memory,
         logins.tokens(),
         stats);
@@ -294,7 +287,6 @@ final class ClientApi {
     Resources resources = core.resources();
     return new ServiceFactory.Memory(
         ReplyBudget.ofHeap(resources),
-        RevisionLimit.ofHeap(resources, readers),
         WatchLimits.of(
             resources,
             WatcherMemory.ofHeap(resources),

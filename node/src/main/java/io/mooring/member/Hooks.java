@@ -1,6 +1,6 @@
 package io.mooring.member;
 
-import io.mooring.background.DiskSpace;
+import io.mooring.admission.DiskSpace;
 import io.mooring.log.FileStore;
 import io.mooring.member.peers.ClusterNetwork;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,11 @@
 package io.mooring.member;
 
+import io.mooring.admission.Admission;
+import io.mooring.admission.ClusterCapacity;
+import io.mooring.admission.DiskSpace;
+import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
 import io.mooring.apply.ApplyDriver;
-import io.mooring.background.DiskSpace;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
@@ -23,13 +26,10 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
-import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.Recovery;
 import io.mooring.read.ReaderPool;
-import io.mooring.read.SpaceQuota;
-import io.mooring.service.DeleteGuard;
 import io.mooring.service.MemberInfo;
 import io.mooring.service.ServiceLimits;
 import io.mooring.snapshot.SnapshotService;
@@ -56,6 +56,7 @@ public final class MemberCore {
   private final AtomicBoolean removed = new AtomicBoolean();
   private final MemberInfo info;
   private final SpaceQuota quota;
+  private final ClusterCapacity capacity;
   private final DiskSpace disk;
   private final MemberNames names;
   private final Registrar metrics = new Registrar();
@@ -100,7 +101,10 @@ public final class MemberCore {
         host.resources().smaller(Limits.LARGE_DELETE_BYTES, Limits.LARGE_DELETE_BYTES_HEAP_PART));
     apply.fitInto(host.resources());
     apply.warnAbove(config.logs().slow().applyNs());
-    disk = new DiskSpace(loops.files(), new Disks());
+    capacity =
+        new ClusterCapacity(
+            info.memberId(), host.resources().ofHeap(Limits.REVISION_BYTES_HEAP_PART), apply::view);
+    disk = new DiskSpace(loops.files(), new Disks(), capacity);
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
     ServerMetrics.register(metrics, info, loops.acceptor());
@@ -170,6 +174,7 @@ public final class MemberCore {
                 storage.bootstrap().members(),
                 apply::view,
                 names,
+                capacity,
                 this::removed),
             linkLoop,
             loops.peer());
@@ -372,9 +377,9 @@ public final class MemberCore {
     return raft.driver();
   }
 
-  /** Consensus for proposals that may delete keys: it refuses those that the disk cannot take. */
-  Consensus guardedRaft(ReaderPool readers) {
-    return new DeleteGuard(raft(), readers, disk.budget(), quota, info.memberId());
+  /** Makes what the admission of some loops shares, once started. */
+  Admission.Shared admission(ReaderPool readers) {
+    return new Admission.Shared(info.memberId(), raft(), readers, capacity, quota, disk::isFull);
   }
 
   /** The event loop of Raft, once started. */

@@ -1,5 +1,7 @@
 package io.mooring.member;
 
+import io.mooring.admission.DiskSpace;
+import io.mooring.admission.SpaceQuota;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
@@ -8,7 +10,6 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.background.DiskSpace;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
@@ -31,7 +32,6 @@ import io.mooring.member.datadir.MemberFolder;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.Recovery;
-import io.mooring.read.SpaceQuota;
 import io.mooring.snapshot.EngineDirectories;
 import java.io.IOException;
 import java.nio.file.Path;

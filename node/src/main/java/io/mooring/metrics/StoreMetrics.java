@@ -1,5 +1,6 @@
 package io.mooring.metrics;
 
+import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.storage.PinRegistry;
@@ -8,7 +9,6 @@ import io.mooring.base.Histogram;
 import io.mooring.log.LogMeter;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.AlarmTable;
-import io.mooring.read.StoreCapacity;
 import io.mooring.read.StoreFigures;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;

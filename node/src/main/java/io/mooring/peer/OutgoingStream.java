@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.eventloop.Loop;
@@ -82,6 +83,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   /** Begins to ping, and to report events. */
   void start(Owner newOwner) {
     owner = newOwner;
+    writePing(); // so that the other member knows this one's capacity before any message
     loop.timer(config.pingIntervalNs(), this::ping);
   }
 
@@ -190,6 +192,12 @@ final class OutgoingStream implements FrameChannel.Listener {
     }
     loop.timer(config.pingIntervalNs(), this::ping);
     current.pinged();
-    channel.write(PeerFrame.newBuilder().setPing(loop.nowNs()).build());
+    writePing();
+  }
+
+  private void writePing() {
+    PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(loop.nowNs());
+    MemberCapacity capacity = network.events().capacity();
+    channel.write((capacity == null ? frame : frame.setCapacity(capacity)).build());
   }
 }

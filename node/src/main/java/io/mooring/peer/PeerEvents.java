@@ -1,7 +1,9 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.raft.core.Message;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Receives the events of the network, for Raft. Called on the raft loop; never blocks. */
 public interface PeerEvents {
@@ -26,6 +28,14 @@ public interface PeerEvents {
 
   /** Reports that, according to another member, this one was removed from the cluster. */
   void removed();
+
+  /** Returns what this member reports with its pings; null for nothing. */
+  default @Nullable MemberCapacity capacity() {
+    return null;
+  }
+
+  /** Takes what another member has reported with a ping. */
+  default void reported(long memberId, MemberCapacity capacity) {}
 
   /** Returns a member's name and id, as log messages show them. */
   default String name(long memberId) {

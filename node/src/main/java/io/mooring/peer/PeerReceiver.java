@@ -71,6 +71,9 @@ final class PeerReceiver implements FrameChannel.Listener {
       case BATCH -> batch(frame.getBatch());
       case PING -> {
         pinged = true;
+        if (frame.hasCapacity() && greeted) {
+          network.events().reported(memberId, frame.getCapacity());
+        }
         respond(PeerFrame.newBuilder().setPong(frame.getPing()));
       }
       case WELCOME, PONG, RECEIVING -> malformed("a response in place of a request");

@@ -12,16 +12,7 @@ import java.util.List;
  * resume on the loop that is passed. They fail with {@link io.mooring.api.error.EtcdException}; a
  * write that timed out may still be committed.
  */
-public interface Consensus {
-
-  /**
-   * Proposes a command.
-   *
-   * @param loop the caller's loop
-   * @param deadlineNs on the caller's clock; the server's own timeout applies when it is sooner
-   * @return the command's outcome, once this member has applied it
-   */
-  Future<Outcome> propose(Loop loop, Command command, long deadlineNs);
+public interface Consensus extends Proposals {
 
   /**
    * Proposes the command of a client, and measures its stages. If the client abandons it before it

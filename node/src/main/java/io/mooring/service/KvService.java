@@ -1,5 +1,6 @@
 package io.mooring.service;
 
+import io.mooring.admission.Admission;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -27,7 +28,7 @@ public final class KvService {
 
   private final AccessControl access;
   private final Proposer proposer;
-  private final QuotaGuard quota;
+  private final Admission admission;
   private final RangeReader reader;
   private final ServiceLimits limits;
   private final ServiceStats stats;
@@ -38,13 +39,13 @@ public final class KvService {
   public KvService(
       AccessControl access,
       Proposer proposer,
-      QuotaGuard quota,
+      Admission admission,
       RangeReader reader,
       ServiceLimits limits,
       ServiceStats stats) {
     this.access = access;
     this.proposer = proposer;
-    this.quota = quota;
+    this.admission = admission;
     this.reader = reader;
     this.limits = limits;
     this.stats = stats;
@@ -52,7 +53,7 @@ public final class KvService {
 
   /** Serves KV.Put. */
   public Future<ReplyBuffer> put(CallContext context, PutRequest request) {
-    WireError refusal = quota.check(context, request);
+    WireError refusal = admission.checkSpace(context.loop(), TxnShape.quotaBytes(request));
     if (refusal == null) {
       refusal = Validation.put(request);
     }
@@ -76,7 +77,7 @@ public final class KvService {
 
   /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext context, TxnRequest request) {
-    WireError refusal = quota.check(context, request);
+    WireError refusal = admission.checkSpace(context.loop(), TxnShape.quotaBytes(request));
     if (refusal == null) {
       refusal = Validation.txn(request, limits.maxTxnOps());
     }

@@ -1,6 +1,7 @@
 package io.mooring.service;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.admission.Admission;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
@@ -35,13 +36,16 @@ import java.util.concurrent.TimeUnit;
  */
 public final class LeaseService {
 
+  /** What the quota charges for a lease. */
+  private static final long LEASE_BYTES = 64;
+
   /** Requests of one keep-alive stream that may wait for their answers. */
   private static final int MAX_WAITING_RENEWALS = 1024;
 
   private final Consensus consensus;
   private final AccessControl access;
   private final Proposer proposer;
-  private final QuotaGuard quota;
+  private final Admission admission;
   private final LeaseClient client;
   private final LeaseReader reader;
   private final Grants grants;
@@ -59,14 +63,14 @@ public final class LeaseService {
       Consensus consensus,
       AccessControl access,
       Proposer proposer,
-      QuotaGuard quota,
+      Admission admission,
       LeaseClient client,
       LeaseReader reader,
       Grants grants) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
-    this.quota = quota;
+    this.admission = admission;
     this.client = client;
     this.reader = reader;
     this.grants = grants;
@@ -83,7 +87,7 @@ public final class LeaseService {
 
   /** Serves Lease.LeaseGrant. */
   public Future<ReplyBuffer> grant(CallContext context, LeaseGrantRequest request) {
-    WireError refusal = quota.check(context, QuotaGuard.LEASE_BYTES);
+    WireError refusal = admission.checkSpace(context.loop(), LEASE_BYTES);
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }

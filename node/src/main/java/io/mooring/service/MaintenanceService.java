@@ -1,5 +1,6 @@
 package io.mooring.service;
 
+import io.mooring.admission.StoreCapacity;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmMember;
@@ -30,7 +31,6 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.Leadership;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.read.StoreCapacity;
 import io.mooring.read.StoreFigures;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;

@@ -1,6 +1,7 @@
 package io.mooring.service;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.admission.Admission;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a write from a service to consensus and its result back to the client: checks the size,
- * proposes the command, waits until it is applied, and encodes the reply. One for each client loop.
+ * passes the command to {@link Admission}, waits until it is applied, and encodes the reply. One
+ * for each client loop.
  */
 public final class Proposer {
 
@@ -35,7 +37,7 @@ public final class Proposer {
   private final ServiceLimits limits;
   private final ServiceStats stats;
   private final ReplyBudget budget;
-  private final HeapGuard heap;
+  private final Admission admission;
 
   /** Creates the proposer of a client loop; the budget and the stats are shared by all loops. */
   public Proposer(
@@ -45,8 +47,8 @@ public final class Proposer {
       ServiceLimits limits,
       ServiceStats stats,
       ReplyBudget budget,
-      HeapGuard heap) {
-    this.heap = heap;
+      Admission admission) {
+    this.admission = admission;
     this.consensus = consensus;
     this.access = access;
     this.headers = headers;
@@ -90,17 +92,12 @@ public final class Proposer {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    Future<Boolean> fits = heap.check(context.loop(), consensus.view(), built);
-    return fits == null ? begin(context, built) : fits.compose(yes -> begin(context, built));
-  }
-
-  private Future<Outcome> begin(CallContext context, Command built) {
-    if (context.isAbandoned()) { // while its token or its size was checked
+    if (context.isAbandoned()) { // while its token was checked
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
     }
     stats.proposalsBegun.increment();
     Write write = new Write(context, built);
-    return consensus.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
+    return admission.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
   }
 
   /** A write under way: measures it, and turns its result into that of the request. */

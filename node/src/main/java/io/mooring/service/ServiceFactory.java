@@ -1,5 +1,7 @@
 package io.mooring.service;
 
+import io.mooring.admission.Admission;
+import io.mooring.admission.StoreCapacity;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.EventSink;
 import io.mooring.auth.PasswordHasher;
@@ -16,9 +18,6 @@ import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.ReplyBudget;
-import io.mooring.read.RevisionLimit;
-import io.mooring.read.SpaceQuota;
-import io.mooring.read.StoreCapacity;
 import io.mooring.registry.ControlQueue;
 import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
@@ -53,32 +52,28 @@ public final class ServiceFactory {
    * The ways to the other members.
    *
    * @param consensus for reads and for the member's own proposals
-   * @param writes for the writes of clients: the consensus, or a {@link DeleteGuard} over it
+   * @param admission for the writes of clients
    * @param leader reaches a leader on another member
    * @param leases the time of leases, while this member leads
    */
   public record Cluster(
-      Consensus consensus, Consensus writes, LeaderClient leader, LeaseExpiry leases) {}
+      Consensus consensus, Admission.Shared admission, LeaderClient leader, LeaseExpiry leases) {}
 
   /**
    * The state of this member.
    *
    * @param applied the newest view of the apply thread, which may be ahead of that of consensus
    * @param subscribe adds a receiver of the events that follow that view
-   * @param diskFull whether a disk has no space for further data
    */
   public record Store(
       Supplier<View> applied,
       Consumer<EventSink> subscribe,
       PinRegistry pins,
-      ReaderPool readers,
-      SpaceQuota quota,
-      BooleanSupplier diskFull) {}
+      ReaderPool readers) {}
 
   /** The limits on what clients may keep on the heap, for all loops together. */
   public record Memory(
       ReplyBudget replies,
-      RevisionLimit revisions,
       WatchLimits watchers,
       WatchService.Bounds watchStreams,
       ResponseMemory watchResponses) {}
@@ -171,21 +166,19 @@ public final class ServiceFactory {
     long seed = settings.seeds().getAsLong();
     LeaseReader leases = new LeaseReader(loop, store.readers());
     AccessControl access = new AccessControl(consensus, tokens, leases);
-    HeapGuard heap = new HeapGuard(memory.revisions(), new Random(~seed));
+    Admission admission = new Admission(cluster.admission(), ~seed);
     Proposer proposer =
         new Proposer(
-            cluster.writes(), access, headers, settings.limits(), stats, memory.replies(), heap);
-    QuotaGuard quota =
-        new QuotaGuard(store.quota(), store.diskFull(), consensus, member.memberId());
+            consensus, access, headers, settings.limits(), stats, memory.replies(), admission);
     return new Core(
         access,
         proposer,
-        new KvService(access, proposer, quota, reader(loop), settings.limits(), stats),
+        new KvService(access, proposer, admission, reader(loop), settings.limits(), stats),
         new LeaseService(
             consensus,
             access,
             proposer,
-            quota,
+            admission,
             new LeaseClient(loop, leaderRouter, cluster.leases()),
             leases,
             new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))));

@@ -37,13 +37,13 @@ class AutoCompactionTest {
 
   private AutoCompaction periodic(long retentionNs) {
     AutoCompaction compaction =
-        AutoCompaction.periodic(member.loop, member, member.id, retentionNs);
+        AutoCompaction.periodic(member.loop, member, member, member.id, retentionNs);
     compaction.start();
     return compaction;
   }
 
   private void byRevision(long revisions) {
-    AutoCompaction.byRevision(member.loop, member, member.id, revisions).start();
+    AutoCompaction.byRevision(member.loop, member, member, member.id, revisions).start();
   }
 
   private void put() {

@@ -34,7 +34,12 @@ class LeaseVerticleTest {
         loop ->
             new LeaseVerticle.Tasks(
                 new LeaseExpiry(
-                    loop, consensus, MEMBER, LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)), () -> 0),
+                    loop,
+                    consensus,
+                    consensus,
+                    MEMBER,
+                    LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)),
+                    () -> 0),
                 List.of(task("report")),
                 List.of(task("compaction"), task("alarms"))));
   }
@@ -101,6 +106,7 @@ class LeaseVerticleTest {
                 new LeaseVerticle.Tasks(
                     new LeaseExpiry(
                         loop,
+                        consensus,
                         consensus,
                         MEMBER,
                         LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)),

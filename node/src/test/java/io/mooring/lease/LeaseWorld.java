@@ -228,7 +228,7 @@ public final class LeaseWorld {
     Member(long id, LeaseTiming timing) {
       this.id = id;
       this.loop = sim.loop("background-" + id);
-      this.expiry = new LeaseExpiry(loop, this, id, timing, () -> expiryNs);
+      this.expiry = new LeaseExpiry(loop, this, this, id, timing, () -> expiryNs);
       this.maxWaiting = timing.maxWaiting();
     }
 

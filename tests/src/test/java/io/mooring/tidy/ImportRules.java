@@ -49,7 +49,7 @@ final class ImportRules {
       net.http   net.gateway   net.dns
       net.grpc
       service
-      auth   backup   background   watch
+      admission   auth   backup   background   watch
       config   read
       registry
       lease   snapshot

@@ -71,6 +71,17 @@ public interface MvccEngine extends AutoCloseable {
     return 0;
   }
 
+  /**
+   * Tells what a delete costs on a disk that is nearly full. A member assumes that replacing or
+   * deleting a version first copies its value, if the version is below both the compact revision
+   * and the revision returned here. Any thread; never blocks.
+   *
+   * @return 0 if the engine never copies values
+   */
+  default long copiesVersionsBelow() {
+    return heapResident() ? 0 : Long.MAX_VALUE;
+  }
+
   /** The compact revision below which everything is physically removed; -1 when never compacted. */
   long reclaimedRevision();
 

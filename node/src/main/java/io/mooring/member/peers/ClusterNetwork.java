@@ -1,6 +1,8 @@
 package io.mooring.member.peers;
 
+import io.mooring.admission.ClusterCapacity;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.config.NodeConfig;
@@ -72,6 +74,7 @@ public final class ClusterNetwork
       List<Member> known,
       Supplier<View> applied,
       MemberNames names,
+      ClusterCapacity capacity,
       Runnable removed) {}
 
   private final Self self;
@@ -186,7 +189,17 @@ public final class ClusterNetwork
     network.cancelSnapshots("this member does not lead any more");
   }
 
+  @Override
+  public MemberCapacity capacity() {
+    return self.capacity().own();
+  }
+
   // From other members to Raft.
+
+  @Override
+  public void reported(long memberId, MemberCapacity capacity) {
+    self.capacity().reported(memberId, capacity);
+  }
 
   @Override
   public boolean received(List<Message> messages, long bytes) {

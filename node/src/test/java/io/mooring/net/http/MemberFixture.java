@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.mooring.admission.Admission;
+import io.mooring.admission.ClusterCapacity;
+import io.mooring.admission.SpaceQuota;
+import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -22,9 +26,6 @@ import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
-import io.mooring.read.RevisionLimit;
-import io.mooring.read.SpaceQuota;
-import io.mooring.read.StoreCapacity;
 import io.mooring.service.DebugVariables;
 import io.mooring.service.MemberInfo;
 import io.mooring.service.ReconfigCheck;
@@ -100,18 +101,17 @@ public final class MemberFixture implements AutoCloseable {
         new SimpleTokens(RESOURCES, consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
     consensus.sendTokensTo(tokens::issued);
     SpaceQuota quota = new SpaceQuota(quotaBytes, false);
+    ClusterCapacity capacity =
+        new ClusterCapacity(INFO.memberId(), ClusterCapacity.UNLIMITED, consensus::view);
+    Admission.Shared admission =
+        new Admission.Shared(INFO.memberId(), consensus, readers, capacity, quota, () -> diskFull);
     this.services =
         new ServiceFactory(
             new ServiceFactory.Settings(
                 INFO, ServiceLimits.DEFAULT, ELECTION_TIMEOUT_NS, 2, () -> 1),
-            new ServiceFactory.Cluster(consensus, consensus, peers, noExpiry()),
+            new ServiceFactory.Cluster(consensus, admission, peers, noExpiry()),
             new ServiceFactory.Store(
-                consensus::view,
-                consensus::addEventSink,
-                consensus.pins(),
-                readers,
-                quota,
-                () -> diskFull),
+                consensus::view, consensus::addEventSink, consensus.pins(), readers),
             memory(),
             tokens,
             stats);
@@ -133,13 +133,17 @@ public final class MemberFixture implements AutoCloseable {
 
   private LeaseExpiry noExpiry() {
     return new LeaseExpiry(
-        leaseLoop, consensus, INFO.memberId(), LeaseTiming.of(ELECTION_TIMEOUT_NS), () -> 0);
+        leaseLoop,
+        consensus,
+        consensus,
+        INFO.memberId(),
+        LeaseTiming.of(ELECTION_TIMEOUT_NS),
+        () -> 0);
   }
 
   private ServiceFactory.Memory memory() {
     return new ServiceFactory.Memory(
         budget,
-        RevisionLimit.ofHeap(RESOURCES, readers),
         WatchLimits.of(
             RESOURCES,
             WatcherMemory.ofHeap(RESOURCES),

@@ -8,6 +8,7 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.sim.cluster.LeaseHistory.Granted;
 import io.mooring.simulated.KeySpace;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A client that uses short leases. It grants a lease, attaches keys, renews the lease for a while,
@@ -65,13 +66,34 @@ final class LeaseHolder {
         DeleteRangeRequest.newBuilder()
             .setKey(KeySpace.bytes(PREFIX))
             .setRangeEnd(KeySpace.endOf(PREFIX))
+            .setPrevKv(true)
             .build();
+    long committed = world.reference.revision();
+    AtomicBoolean smallHeap = new AtomicBoolean();
     world.transport.call(
         world.anyMember(),
-        (life, context) -> life.kv.deleteRange(context, request),
+        (life, context) -> {
+          smallHeap.set(life.capacity.smallHeap);
+          return life.kv.deleteRange(context, request);
+        },
         DeleteRangeResponse.parser(),
-        answer -> {});
+        answer -> {
+          if (answer.ok() && smallHeap.get()) {
+            checkFitted(answer.get(), committed);
+          }
+        });
     world.transport.loop.timer(world.settings.delayNs(), sent);
+  }
+
+  /** However far a member lags, it must count the keys that were committed before the request. */
+  private void checkFitted(DeleteRangeResponse deleted, long committed) {
+    long keys =
+        deleted.getPrevKvsList().stream().filter(old -> old.getModRevision() <= committed).count();
+    boolean onDisk =
+        world.settings.engine() != EngineKind.MEMORY && world.settings.engine() != null;
+    ReferenceStore.that(
+        !onDisk || keys <= SimulatedCapacity.SMALL_HEAP_KEYS,
+        "M16 a small heap admitted the delete of " + keys + " keys");
   }
 
   private void hold(Granted lease, int times) {

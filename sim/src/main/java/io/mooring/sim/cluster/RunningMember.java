@@ -1,5 +1,7 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.admission.Admission;
+import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
@@ -43,8 +45,6 @@ import io.mooring.raft.core.RaftLimits;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReplyBudget;
-import io.mooring.read.RevisionLimit;
-import io.mooring.read.SpaceQuota;
 import io.mooring.service.KvService;
 import io.mooring.service.LeaderClient;
 import io.mooring.service.LeaderRouter;
@@ -109,6 +109,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
   RaftDriver raft;
   SnapshotService states;
   LeaseExpiry leases;
+  SimulatedCapacity capacity;
   WatchHub hub;
   Proposer proposer;
   KvService kv;
@@ -248,23 +249,32 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
             .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
             .build();
-    leases = new LeaseExpiry(backgroundLoop, raft, member.id, timing, apply.meter()::expiryNs);
+    capacity = new SimulatedCapacity(this, filesLoop);
+    Admission.Shared admission =
+        new Admission.Shared(
+            member.id,
+            raft,
+            this::offerRead,
+            capacity.cluster,
+            SpaceQuota.NONE,
+            log.meter()::lacksSpace);
+    leases =
+        new LeaseExpiry(
+            backgroundLoop,
+            raft,
+            new Admission(admission, 0),
+            member.id,
+            timing,
+            apply.meter()::expiryNs);
     enableGuard();
     services =
         new ServiceFactory(
             new ServiceFactory.Settings(
                 info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
-            new ServiceFactory.Cluster(raft, raft, new OtherLeader(), leases),
-            new ServiceFactory.Store(
-                apply::view,
-                apply::addEventSink,
-                pins,
-                this::offerRead,
-                SpaceQuota.NONE,
-                log.meter()::lacksSpace),
+            new ServiceFactory.Cluster(raft, admission, new OtherLeader(), leases),
+            new ServiceFactory.Store(apply::view, apply::addEventSink, pins, this::offerRead),
             new ServiceFactory.Memory(
                 budget,
-                new RevisionLimit(Long.MAX_VALUE, this::offerRead),
                 watchLimits(),
                 WatchService.Bounds.of(Resources.PROCESS, Settings.SECOND),
                 ResponseMemory.ofHeap(Resources.PROCESS)),
@@ -321,6 +331,7 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     hub = services.startHub(clientLoop);
     apply.addLeaseSink(leases);
     leases.start();
+    capacity.measure();
     corruption.start();
     pinExpiry.start();
   }

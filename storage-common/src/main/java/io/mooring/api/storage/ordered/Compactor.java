@@ -117,6 +117,11 @@ final class Compactor {
     return meta.separating ? meta.truncatedBelow : Math.max(removedBelow(), meta.historyFrom);
   }
 
+  /** The highest value that {@link #truncatedBelow} will ever have. */
+  long truncatesBelow() {
+    return meta.separating ? meta.truncatedBelow : Long.MAX_VALUE;
+  }
+
   /** Lets {@code latest} refer to the history from now on, unless a truncation is under way. */
   void stopTruncating() {
     if (phase() == Phase.IDLE) {

@@ -493,6 +493,11 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   @Override
+  public long copiesVersionsBelow() {
+    return writer.copiesBelow();
+  }
+
+  @Override
   public void releaseSpace(long freeBytes) {
     if (backlog.notDurableBytes() < freeBytes / 2) {
       sync(); // so that the log can be truncated

@@ -65,6 +65,7 @@ final class StoreWriter {
   private volatile long highestDead;
   private volatile long overlayBytes;
   private volatile int format;
+  private volatile long copiesBelow;
 
   /**
    * Creates a writer.
@@ -102,6 +103,7 @@ final class StoreWriter {
     writtenIndex = meta.appliedIndex;
     format = meta.format();
     overlayBytes = merger.unmergedBytes();
+    copiesBelow = compactor.truncatesBelow();
     thread = ownThread ? new Thread(this::run, engine.name() + "-writer") : null;
   }
 
@@ -232,6 +234,7 @@ final class StoreWriter {
     adapt(tookNs);
     format = meta.format();
     overlayBytes = merger.unmergedBytes();
+    copiesBelow = compactor.truncatesBelow();
     reclaimedBytes = meta.reclaimedBytes;
     removedVersions = compactor.removedVersions();
     engine.flushed(
@@ -388,6 +391,10 @@ final class StoreWriter {
 
   long highestDead() {
     return highestDead;
+  }
+
+  long copiesBelow() {
+    return copiesBelow;
   }
 
   long overlayBytes() {

@@ -1,4 +1,4 @@
-package io.mooring.background;
+package io.mooring.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,22 +1,19 @@
-package io.mooring.background;
+package io.mooring.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.background.DiskSpace.Disk;
-import io.mooring.read.DiskBudget;
-import io.mooring.simulated.SimScheduler;
+import io.mooring.admission.DiskSpace.Disk;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class DiskSpaceTest implements DiskSpace.Storage {
+class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
 
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
 
-  private final SimScheduler scheduler = new SimScheduler(1);
   private Disk engineDisk = new Disk(100 * GIB, 200 * GIB);
   private Disk logDisk = engineDisk;
   private long growthBytes;
@@ -29,7 +26,8 @@ class DiskSpaceTest implements DiskSpace.Storage {
 
   @BeforeEach
   void begin() {
-    space = new DiskSpace(scheduler.loop("files"), this);
+    open(heapEngine(), ClusterCapacity.UNLIMITED);
+    space = new DiskSpace(loop, this, capacity);
     space.start();
   }
 
@@ -115,7 +113,7 @@ class DiskSpaceTest implements DiskSpace.Storage {
   void aDiskOfUnknownSizeIsNeverFull() {
     assertThat(isFullWith(0, 0)).isFalse();
     assertThat(space.freeBytes()).isEqualTo(Long.MAX_VALUE);
-    assertThat(space.budget().availableBytes()).isEqualTo(DiskBudget.UNLIMITED);
+    assertThat(capacity.availableDiskBytes()).isEqualTo(ClusterCapacity.UNLIMITED);
   }
 
   @Test
@@ -131,6 +129,9 @@ class DiskSpaceTest implements DiskSpace.Storage {
   void theDiskOfALearnerStopsNoWrites() {
     learner = true;
     assertThat(isFullWith(10 * MIB, GIB)).isFalse();
+    assertThat(capacity.own().getDiskBytes())
+        .as("nor deletes")
+        .isEqualTo(ClusterCapacity.UNLIMITED);
     learner = false;
     assertThat(isFullWith(10 * MIB, GIB)).isTrue();
   }
@@ -147,24 +148,24 @@ class DiskSpaceTest implements DiskSpace.Storage {
   void deletesMayUseWhatTheEngineAndTheLogLeave() {
     growthBytes = 20 * MIB;
     isFullWith(100 * MIB, GIB);
-    assertThat(space.budget().availableBytes()).isEqualTo(24 * MIB);
+    assertThat(capacity.availableDiskBytes()).isEqualTo(24 * MIB);
     growthBytes = 384 * MIB;
     isFullWith(96 * MIB, GIB);
-    assertThat(space.budget().availableBytes()).as("small ones go on").isEqualTo(10 * MIB);
+    assertThat(capacity.availableDiskBytes()).as("small ones go on").isEqualTo(10 * MIB);
     isFullWith(16 * MIB, GIB);
-    assertThat(space.budget().availableBytes()).isZero();
+    assertThat(capacity.availableDiskBytes()).isZero();
   }
 
   @Test
   void aDeleteKeepsItsSpaceUntilTheEngineShowsIt() {
     isFullWith(156 * MIB, GIB);
-    Objects.requireNonNull(space.budget().reserve(70 * MIB)).endAt(5);
+    Objects.requireNonNull(capacity.reserve(70 * MIB)).endAt(5);
     engineIndex = 4;
     isFullWith(156 * MIB, GIB);
-    assertThat(space.budget().reserve(31 * MIB)).isNull();
+    assertThat(capacity.reserve(31 * MIB)).isNull();
     engineIndex = 5;
     isFullWith(116 * MIB, GIB);
-    assertThat(space.budget().availableBytes()).isEqualTo(60 * MIB);
+    assertThat(capacity.availableDiskBytes()).isEqualTo(60 * MIB);
   }
 
   @Override

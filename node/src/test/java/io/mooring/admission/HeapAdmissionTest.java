@@ -1,4 +1,4 @@
-package io.mooring.service;
+package io.mooring.admission;
 
 import static io.mooring.machine.Commands.deletePrefix;
 import static io.mooring.machine.Commands.grant;
@@ -6,76 +6,41 @@ import static io.mooring.machine.Commands.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.storage.EngineConfig;
-import io.mooring.api.storage.MvccEngine;
-import io.mooring.api.storage.PinRegistry;
-import io.mooring.api.storage.WriteBatch;
-import io.mooring.api.storage.ordered.HeapStore;
-import io.mooring.api.storage.ordered.OrderedEngine;
-import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.internalpb.MemberCapacity;
+import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.Effects;
-import io.mooring.machine.Machine;
-import io.mooring.machine.mvcc.InlineReadBudget;
-import io.mooring.machine.mvcc.RevisionCost;
-import io.mooring.read.RevisionLimit;
-import io.mooring.simulated.SimScheduler;
+import io.mooring.machine.Commands;
+import io.mooring.machine.Outcome;
 import io.vertx.core.Future;
-import java.nio.file.Path;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Writes whose revision would not fit the heap are refused, and all others are not. */
-class HeapGuardTest {
+class HeapAdmissionTest extends AdmissionFixture {
 
   private static final int KEY_BYTES = "a/0000".length();
   private static final int LIMIT_KEYS = 2_000;
-  private static final long LIMIT_BYTES = LIMIT_KEYS * RevisionCost.ofDelete(KEY_BYTES, false);
-  private static final long LEASED_KEYS = LIMIT_BYTES / RevisionCost.ofDelete(KEY_BYTES, true);
+  private static final long LIMIT_BYTES = LIMIT_KEYS * Estimate.heapOfDelete(KEY_BYTES, false);
+  private static final long LEASED_KEYS = LIMIT_BYTES / Estimate.heapOfDelete(KEY_BYTES, true);
   private static final String ALLOWED = "";
 
-  private final SimScheduler scheduler = new SimScheduler(1);
-  private final Loop loop = scheduler.loop("client");
-  private final MvccEngine engine =
-      OrderedEngine.openWithoutThread(
-          "heap",
-          EngineConfig.of(
-              Path.of("guarded"),
-              cause -> {
-                throw cause;
-              },
-              new PinRegistry()),
-          OrderedProfile.eager(1 << 20),
-          new HeapStore(new HeapStore.Disk(), true));
-  private final Machine machine = Machine.restore(engine);
-  private int measurements;
-  private final HeapGuard guard =
-      new HeapGuard(new RevisionLimit(LIMIT_BYTES, this::measure), new Random(1));
-
-  private boolean measure(Runnable task) {
-    measurements++;
-    task.run();
-    return true;
+  @BeforeEach
+  void open() {
+    open(heapEngine(), LIMIT_BYTES);
   }
 
-  @AfterEach
-  void close() {
-    engine.close();
-  }
-
-  private void apply(Command command) {
-    WriteBatch batch = engine.begin();
-    machine.apply(
-        batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, InlineReadBudget.unwanted());
-    machine.commit(batch);
+  /** Nothing is applied, so that a test can ask for the same command again. */
+  @Override
+  public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
+    return Future.succeededFuture();
   }
 
   private void fill(String prefix, int keys, int valueBytes, long leaseId) {
@@ -90,11 +55,8 @@ class HeapGuardTest {
 
   /** Returns the text of the refusal, or {@link #ALLOWED}. */
   private String check(Command command) {
-    Future<Boolean> fits = guard.check(loop, machine.view(engine), command);
-    scheduler.runReady();
-    return fits == null || fits.succeeded()
-        ? ALLOWED
-        : ((EtcdException) fits.cause()).error().text();
+    Future<Outcome> sent = send(command);
+    return sent.succeeded() ? ALLOWED : ((EtcdException) sent.cause()).error().text();
   }
 
   private static Command txn(TxnRequest.Builder txn) {
@@ -128,6 +90,49 @@ class HeapGuardTest {
     assertThat(check(deletePrefix("a/")))
         .contains("too many keys", "at most " + LIMIT_KEYS + " keys", "-Xmx");
     assertThat(check(deletePrefix("a/0"))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  void writesOfSingleKeysWaitForNoRead() {
+    fill("a/", 2 * LIMIT_KEYS, 10, 0);
+    assertThat(check(put("b", ""))).isEqualTo(ALLOWED);
+    assertThat(check(Commands.delete("b"))).isEqualTo(ALLOWED);
+    assertThat(linearizableReads + measurements).isZero();
+  }
+
+  @Test
+  @Covers("M16")
+  void aMemberThatLagsCountsTheKeysThatItLacksAlsoThroughAChangeOfLeader() {
+    for (int i = 0; i <= LIMIT_KEYS; i++) {
+      unapplied.add(put(key("a/", i), ""));
+    }
+    readFailures.add(EtcdError.LEADER_CHANGED.exception());
+    assertThat(check(deletePrefix("a/"))).contains("too many keys");
+  }
+
+  @Test
+  @Covers("M16")
+  void aLeaseDoesNotOutgrowTheLimitThroughAMemberThatLags() {
+    unapplied.add(grant(7, 60));
+    for (int keys = 0; check(put(key("a/", keys), new byte[0], 7)).equals(ALLOWED); keys++) {
+      assertThat(keys).isLessThan((int) LEASED_KEYS);
+      unapplied.add(put(key("a/", keys), new byte[0], 7));
+    }
+  }
+
+  @Test
+  @Covers("M16")
+  void theSmallestHeapCountsWhileItsMemberBelongsToTheCluster() {
+    fill("a/", LIMIT_KEYS, 10, 0);
+    MemberCapacity small = capacity.own().toBuilder().setRevisionBytes(LIMIT_BYTES / 2).build();
+    capacity.reported(OTHER_MEMBER + 1, small);
+    assertThat(check(deletePrefix("a/"))).as("a stranger").isEqualTo(ALLOWED);
+    capacity.reported(OTHER_MEMBER, small);
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+      capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
+    }
+    assertThat(check(deletePrefix("a/")))
+        .contains("at most " + LIMIT_KEYS / 2 + " keys", "the limit is that of member 2");
   }
 
   @Test

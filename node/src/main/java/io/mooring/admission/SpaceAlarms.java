@@ -1,4 +1,4 @@
-package io.mooring.background;
+package io.mooring.admission;
 
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmRequest;
@@ -130,7 +130,7 @@ public final class SpaceAlarms {
     boolean quotaReached = quotaBytes > 0 && usedBytes.getAsLong() >= quotaBytes;
     boolean raised = view.alarms().contains(own);
     if (inFlight == 0 && !raised && (quotaReached || diskFull.getAsBoolean())) {
-      propose(own, AlarmAction.ACTIVATE);
+      propose(memberId, AlarmAction.ACTIVATE);
     }
     report(raised);
     raisedAtIndex.keySet().removeIf(id -> !view.alarms().contains(alarmOf(id)));
@@ -143,7 +143,7 @@ public final class SpaceAlarms {
     }
     for (AlarmMember alarm : view.alarms().list(AlarmType.NOSPACE)) {
       if (isOver(view, alarm.getMemberID())) {
-        propose(alarm, AlarmAction.DEACTIVATE);
+        propose(alarm.getMemberID(), AlarmAction.DEACTIVATE);
       }
     }
   }
@@ -175,7 +175,7 @@ public final class SpaceAlarms {
     return lasts(raisedBy, leads && view.members().get(raisedBy) != null && absent, UNREACHABLE_NS);
   }
 
-  private static AlarmMember alarmOf(long memberId) {
+  static AlarmMember alarmOf(long memberId) {
     return AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
@@ -199,17 +199,20 @@ public final class SpaceAlarms {
   }
 
   /** Proposes to raise or clear an alarm. If the proposal is lost, a later check repeats it. */
-  private void propose(AlarmMember alarm, AlarmAction action) {
-    AlarmRequest request =
-        AlarmRequest.newBuilder()
-            .setAction(action)
-            .setMemberID(alarm.getMemberID())
-            .setAlarm(alarm.getAlarm())
-            .build();
+  private void propose(long raisedBy, AlarmAction action) {
     inFlight++;
     consensus
-        .propose(
-            loop, Command.newBuilder().setByMember(true).setAlarm(request).build(), Long.MAX_VALUE)
+        .propose(loop, command(raisedBy, action), Long.MAX_VALUE)
         .onComplete(done -> inFlight--);
+  }
+
+  /** Returns the command that raises or clears the alarm of a member. */
+  static Command command(long raisedBy, AlarmAction action) {
+    AlarmRequest.Builder request =
+        AlarmRequest.newBuilder()
+            .setAction(action)
+            .setMemberID(raisedBy)
+            .setAlarm(AlarmType.NOSPACE);
+    return Command.newBuilder().setByMember(true).setAlarm(request).build();
   }
 }

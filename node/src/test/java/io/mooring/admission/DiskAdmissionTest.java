@@ -1,4 +1,4 @@
-package io.mooring.service;
+package io.mooring.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,49 +13,25 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineProvider;
-import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
-import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
-import io.mooring.machine.Effects;
-import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
-import io.mooring.machine.View;
-import io.mooring.machine.mvcc.InlineReadBudget;
-import io.mooring.raft.Consensus;
-import io.mooring.raft.RaftStatus;
-import io.mooring.read.DiskBudget;
-import io.mooring.read.SpaceQuota;
-import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.ServiceLoader;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The guard over a real machine and LMDB. The disk has space for ten tombstones. */
-@SuppressWarnings("NullAway.Init") // set before each test
-class DeleteGuardTest implements Consensus {
+/** Admission over LMDB. The disk has space for ten tombstones. */
+class DiskAdmissionTest extends AdmissionFixture {
 
-  private static final long MEMBER = 1;
-  private static final long OTHER_MEMBER = 2;
   private static final long LARGE_LEASE = 7;
   private static final long SMALL_LEASE = 8;
   private static final int KEYS = 50;
   private static final long SPACE_BYTES = 1_800;
-
-  private final SimScheduler scheduler = new SimScheduler(1);
-  private final Loop loop = scheduler.loop("client");
-  private final DiskBudget budget = new DiskBudget();
-  private MvccEngine engine;
-  private Machine machine;
-  private DeleteGuard guard;
-  private int measurements;
 
   @BeforeEach
   void fill(@TempDir Path directory) {
@@ -65,10 +41,9 @@ class DeleteGuardTest implements Consensus {
             .filter(provider -> provider.name().equals("lmdb"))
             .findFirst()
             .orElseThrow();
-    engine = lmdb.open(EngineConfig.of(directory, cause -> {}, new PinRegistry()));
-    machine = Machine.restore(engine);
-    guard = guard(SpaceQuota.NONE);
-    apply(Commands.found(MEMBER, OTHER_MEMBER));
+    open(
+        lmdb.open(EngineConfig.of(directory, cause -> {}, new PinRegistry())),
+        ClusterCapacity.UNLIMITED);
     apply(Commands.grant(LARGE_LEASE, 60));
     apply(Commands.grant(SMALL_LEASE, 60));
     for (int i = 0; i < KEYS; i++) {
@@ -78,32 +53,8 @@ class DeleteGuardTest implements Consensus {
     measured(SPACE_BYTES);
   }
 
-  @AfterEach
-  void close() {
-    engine.close();
-  }
-
-  private DeleteGuard guard(SpaceQuota quota) {
-    return new DeleteGuard(
-        this,
-        task -> {
-          measurements++;
-          loop.execute(task);
-          return true;
-        },
-        budget,
-        quota,
-        MEMBER);
-  }
-
   private void measured(long bytes) {
-    budget.measured(bytes, true, machine.appliedIndex());
-  }
-
-  private Future<Outcome> send(Command command) {
-    Future<Outcome> outcome = guard.propose(loop, command, Long.MAX_VALUE);
-    scheduler.runReady();
-    return outcome;
+    capacity.measured(bytes, true, machine.appliedIndex());
   }
 
   private void assertApplied(Command command) {
@@ -144,13 +95,14 @@ class DeleteGuardTest implements Consensus {
   }
 
   @Test
-  void aTransactionCountsByItsLargerBranch() {
+  void bothBranchesOfATransactionCountAndEachKeyOnce() {
     TxnRequest.Builder both =
         TxnRequest.newBuilder().addSuccess(deleting("k/0")).addSuccess(deleting("k/1"));
     RequestOp nested = RequestOp.newBuilder().setRequestTxn(both).build();
     assertRefused(txn(TxnRequest.newBuilder().addFailure(nested)), "at most 10 keys");
-    assertApplied(
-        txn(TxnRequest.newBuilder().addSuccess(deleting("k/0")).addFailure(deleting("k/1"))));
+    TxnRequest.Builder first = TxnRequest.newBuilder().addSuccess(deleting("k/0"));
+    assertRefused(txn(first.clone().addFailure(deleting("k/1"))), "at most 10 keys");
+    assertApplied(txn(first.addFailure(deleting("k/0"))));
   }
 
   @Test
@@ -168,7 +120,7 @@ class DeleteGuardTest implements Consensus {
 
   @Test
   void concurrentDeletesDoNotCountOnTheSameSpace() {
-    Future<Outcome> first = guard.propose(loop, Commands.deletePrefix("k/0"), Long.MAX_VALUE);
+    Future<Outcome> first = admission.propose(loop, Commands.deletePrefix("k/0"), Long.MAX_VALUE);
     Future<Outcome> second = send(Commands.deletePrefix("k/1"));
     assertThat(first.succeeded()).isTrue();
     assertThat(second.cause()).hasMessageContaining("too little disk space");
@@ -200,7 +152,7 @@ class DeleteGuardTest implements Consensus {
     assertThat(view().leases().contains(LARGE_LEASE)).isTrue();
     assertThat(send(expiry(LARGE_LEASE)).failed()).isTrue();
     measured(5 * SPACE_BYTES);
-    scheduler.advance(DeleteGuard.POSTPONED_NS);
+    scheduler.advance(Admission.POSTPONED_NS);
     assertApplied(expiry(LARGE_LEASE));
     assertThat(view().leases().contains(LARGE_LEASE)).isFalse();
   }
@@ -220,64 +172,63 @@ class DeleteGuardTest implements Consensus {
 
   @Test
   void measuresNothingWhileThereIsSpace() {
-    budget.measured(SPACE_BYTES, false, 0);
+    capacity.measured(SPACE_BYTES, false, 0);
     assertApplied(Commands.put("key", "value"));
     assertApplied(Commands.delete("key"));
-    budget.measured(1 << 20, false, 0);
+    capacity.measured(1 << 20, false, 0);
     assertApplied(Commands.deletePrefix("k/"));
     assertThat(measurements).isZero();
   }
 
   @Test
-  void theAlarmOfAnotherMemberLimitsDeletesUnlessTheQuotaExplainsIt() {
+  void theAlarmOfAMemberThatReportsNothingLimitsDeletes() {
     for (int i = 0; i < 20; i++) {
       apply(Commands.put("large/" + i, new byte[1 << 20], 0));
     }
     apply(Commands.compact(machine.revision()));
-    measured(DiskBudget.UNLIMITED);
     AlarmRequest.Builder alarm =
         AlarmRequest.newBuilder()
             .setAction(AlarmRequest.AlarmAction.ACTIVATE)
             .setMemberID(OTHER_MEMBER)
             .setAlarm(AlarmType.NOSPACE);
     apply(Command.newBuilder().setAlarm(alarm).build());
+    measured(ClusterCapacity.UNLIMITED);
     assertRefused(Commands.deletePrefix("large/"), "more than the 32768 KiB");
-    guard = guard(new SpaceQuota(20 << 20, false));
+    otherReports(ClusterCapacity.UNLIMITED);
     assertApplied(Commands.deletePrefix("large/"));
   }
 
-  private Outcome apply(Command command) {
-    WriteBatch batch = engine.begin();
-    Outcome outcome =
-        machine.apply(
-            batch, machine.appliedIndex() + 1, 1, command, Effects.NONE, InlineReadBudget.small());
-    machine.commit(batch);
-    return outcome;
+  private void otherReports(long diskBytes) {
+    capacity.reported(
+        OTHER_MEMBER,
+        capacity.own().toBuilder()
+            .setDiskBytes(diskBytes)
+            .setDiskIndex(machine.appliedIndex())
+            .build());
   }
 
-  @Override
-  public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
-    return Future.succeededFuture(apply(command));
+  @Test
+  @Covers("M16")
+  void theFullestDiskCountsUntilItsMemberIsSilent() {
+    measured(ClusterCapacity.UNLIMITED);
+    otherReports(SPACE_BYTES);
+    assertRefused(Commands.deletePrefix("k/"), "on the disk (the limit is that of member 2)");
+    assertApplied(Commands.deletePrefix("k/0"));
+    measured(ClusterCapacity.UNLIMITED);
+    assertRefused(Commands.deletePrefix("k/1"), "compact to the newest revision and try again");
+    otherReports(SPACE_BYTES);
+    assertApplied(Commands.deletePrefix("k/1"));
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+      measured(ClusterCapacity.UNLIMITED);
+    }
+    assertApplied(Commands.deletePrefix("k/"));
   }
 
-  @Override
-  public boolean backlogged() {
-    return false;
-  }
-
-  @Override
-  public Future<View> linearizable(Loop caller, long deadlineNs) {
-    return Future.succeededFuture(view());
-  }
-
-  @Override
-  public View view() {
-    return machine.view(engine);
-  }
-
-  @Override
-  public RaftStatus status() {
-    long index = machine.appliedIndex();
-    return new RaftStatus(1, MEMBER, index, index, index, 1);
+  @Test
+  @Covers("M16")
+  void aMemberThatLagsCountsTheChangesThatItLacks() {
+    unapplied.add(Commands.deletePrefix("k/"));
+    Future<Outcome> compaction = send(Commands.compact(machine.revision()));
+    assertThat(compaction.cause()).hasMessageContaining("disk space for this compaction");
   }
 }

@@ -1,7 +1,8 @@
-package io.mooring.read;
+package io.mooring.admission;
 
 import io.mooring.base.Resources;
 import io.mooring.machine.View;
+import io.mooring.read.StoreFigures;
 import java.util.function.LongSupplier;
 
 /**

@@ -1,8 +1,9 @@
-package io.mooring.read;
+package io.mooring.admission;
 
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.base.Resources;
 import io.mooring.machine.View;
+import io.mooring.read.StoreFigures;
 
 /**
  * The space that this member's store may use.

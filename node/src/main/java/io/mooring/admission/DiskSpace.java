@@ -1,9 +1,8 @@
-package io.mooring.background;
+package io.mooring.admission;
 
 import io.mooring.api.storage.EngineException;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
-import io.mooring.read.DiskBudget;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
@@ -61,7 +60,7 @@ public final class DiskSpace {
   private static final int DELETE_PART = 8;
 
   private final Storage storage;
-  private final DiskBudget budget = new DiskBudget();
+  private final ClusterCapacity capacity;
   private final Periodic timer;
 
   /** Checks until the engine is asked again to release space. */
@@ -123,8 +122,10 @@ public final class DiskSpace {
    * Prepares the checks; nothing runs before {@link #start}.
    *
    * @param loop its tasks may block
+   * @param capacity gets the space that deletes may use
    */
-  public DiskSpace(Loop loop, Storage storage) {
+  public DiskSpace(Loop loop, Storage storage, ClusterCapacity capacity) {
+    this.capacity = capacity;
     this.storage = storage;
     this.spareBytes = spareBytes(storage.engineDisk(), 0);
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
@@ -156,11 +157,6 @@ public final class DiskSpace {
   /** Whether that is a reason to refuse writes on all members. Any thread, never blocks. */
   public boolean isFull() {
     return full;
-  }
-
-  /** The space that deletes may use. Any thread. */
-  public DiskBudget budget() {
-    return budget;
   }
 
   /** The free space with which the engine's disk does not count as full. Blocks. */
@@ -203,9 +199,12 @@ public final class DiskSpace {
             || storage.logLacksSpace();
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
     freeBytes = Math.min(knownFreeBytes(engine), knownFreeBytes(log));
-    budget.measured(deleteBytes(engine, growthBytes), nearlyFull, index);
     boolean lacksSpace =
         nearlyFull && !replacing && !storage.isReplacingState() && !storage.isLearner();
+    capacity.measured(
+        nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes(engine, growthBytes),
+        lacksSpace,
+        index);
     if (lacksSpace && !full) {
       LOG.warn(
           "the disk is nearly full: {} MiB are free; all members refuse writes that need space"
@@ -244,10 +243,10 @@ public final class DiskSpace {
    */
   private static long deleteBytes(Disk engine, long growthBytes) {
     if (engine.totalBytes == 0) {
-      return DiskBudget.UNLIMITED;
+      return ClusterCapacity.UNLIMITED;
     }
     long bytes = engine.freeBytes - floorBytes(engine, ENGINE_FLOOR_BYTES) / RESERVE_PART;
-    bytes = Math.min(bytes, DiskBudget.UNLIMITED);
+    bytes = Math.min(bytes, ClusterCapacity.UNLIMITED);
     long logBytes = withHysteresis(floorBytes(engine, LOG_FLOOR_BYTES));
     return Math.max(0, Math.max(bytes - growthBytes - logBytes, bytes / DELETE_PART));
   }

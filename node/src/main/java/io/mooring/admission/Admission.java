@@ -1,0 +1,330 @@
+package io.mooring.admission;
+
+import static io.mooring.admission.ClusterCapacity.UNLIMITED;
+
+import io.mooring.admission.ClusterCapacity.Reservation;
+import io.mooring.admission.ClusterCapacity.Smallest;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.ExpireLeases;
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.Outcome;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Access;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.Footprint;
+import io.mooring.raft.ClientWrite;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.Proposals;
+import io.mooring.read.ReaderPool;
+import io.vertx.core.Future;
+import java.util.HashSet;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one way of a write to consensus. Most commands are no larger than their requests, and pass at
+ * once. Any other goes through these steps:
+ *
+ * <ol>
+ *   <li>Wait for a linearizable view. A member that lags would judge by keys that it lacks.
+ *   <li>Pass if even a delete of the whole store would fit the smallest member.
+ *   <li>Make an {@link Estimate} on a reader thread, and refuse the command if it does not fit. An
+ *       expiry cannot be refused: its leases that do not fit the disk come due again.
+ *   <li>Reserve its disk space, and propose it.
+ * </ol>
+ *
+ * <p>One for each loop that proposes, and confined to it.
+ */
+public final class Admission implements Proposals {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
+
+  /** An expired lease that did not fit is measured again after this time. */
+  static final long POSTPONED_NS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Changes of leader that a command outlasts while it waits for its view. */
+  private static final int LEADER_CHANGES = 3;
+
+  private final Shared member;
+  private final Consensus consensus;
+  private final ClusterCapacity capacity;
+  private final Random random;
+
+  /** Whether the proposal to raise the alarm is not answered yet. */
+  private boolean raising;
+
+  private Set<Long> postponed = Set.of();
+  private long postponedNs;
+
+  /** What the loops of a member share. */
+  public static final class Shared {
+    private final long id;
+    private final Consensus consensus;
+    private final ReaderPool readers;
+    private final ClusterCapacity capacity;
+    private final SpaceQuota quota;
+    private final BooleanSupplier diskFull;
+    private final FullLeases fullLeases = new FullLeases();
+
+    /**
+     * Collects the parts of a member.
+     *
+     * @param diskFull whether its disks have no space for further data; never blocks
+     */
+    public Shared(
+        long memberId,
+        Consensus consensus,
+        ReaderPool readers,
+        ClusterCapacity capacity,
+        SpaceQuota quota,
+        BooleanSupplier diskFull) {
+      this.id = memberId;
+      this.consensus = consensus;
+      this.readers = readers;
+      this.capacity = capacity;
+      this.quota = quota;
+      this.diskFull = diskFull;
+    }
+  }
+
+  /** Creates the admission of a loop; the seed decides which puts have their leases measured. */
+  public Admission(Shared member, long seed) {
+    this.member = member;
+    this.consensus = member.consensus;
+    this.capacity = member.capacity;
+    this.random = new Random(seed);
+  }
+
+  /**
+   * Checks that the quota and the disk have space for further data. The first refusal also raises
+   * the alarm NOSPACE, with which every member refuses puts until {@link SpaceAlarms} clears it.
+   *
+   * @return the refusal, or null
+   */
+  public @Nullable WireError checkSpace(Loop loop, long bytes) {
+    SpaceQuota quota = member.quota;
+    boolean overQuota =
+        quota.bytes() != 0 && quota.usedBytes(consensus.view()) + bytes >= quota.bytes();
+    if (bytes == 0 || !(overQuota || member.diskFull.getAsBoolean())) {
+      return null;
+    }
+    if (!raising && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(member.id))) {
+      raising = true; // if the proposal is lost, a later write repeats it
+      consensus
+          .propose(loop, SpaceAlarms.command(member.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
+          .onComplete(done -> raising = false);
+    }
+    return EtcdError.NO_SPACE;
+  }
+
+  @Override
+  public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
+    return propose(loop, command, deadlineNs, null);
+  }
+
+  /**
+   * Proposes a valid command, or fails with its refusal.
+   *
+   * @param write null for a command of the member itself
+   */
+  public Future<Outcome> propose(
+      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write) {
+    Footprint footprint = Footprint.of(command);
+    Smallest smallest = capacity.smallest();
+    boolean leasesDue = member.fullLeases.isDue(footprint.puts(), smallest, random);
+    if (leasesDue
+        || footprint.isUnbounded()
+        || command.hasCompaction()
+        || (smallest.diskFull() && !footprint.deletes().isEmpty())) {
+      Candidate candidate = new Candidate(loop, command, footprint, leasesDue, deadlineNs, write);
+      // Only a leader proposes an expiry, and it must not wait for a further round (P22).
+      return command.hasExpireLeases()
+          ? candidate.judge(consensus.view())
+          : currentView(loop, deadlineNs, LEADER_CHANGES).compose(candidate::judge);
+    }
+    return send(loop, command, deadlineNs, write);
+  }
+
+  private Future<View> currentView(Loop loop, long deadlineNs, int retries) {
+    return consensus
+        .linearizable(loop, deadlineNs)
+        .recover(
+            cause ->
+                retries > 0
+                        && cause instanceof EtcdException refused
+                        && refused.error() == EtcdError.LEADER_CHANGED
+                    ? currentView(loop, deadlineNs, retries - 1)
+                    : Future.failedFuture(cause));
+  }
+
+  private Future<Outcome> send(
+      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write) {
+    if (write == null) {
+      return consensus.propose(loop, command, deadlineNs);
+    }
+    return write.isAbandoned()
+        ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
+        : consensus.propose(loop, command, deadlineNs, write);
+  }
+
+  /** A command that fits, with the disk space that it needs. */
+  private record Fitting(Command command, long diskBytes) {}
+
+  /** A command that is proposed only if it fits. */
+  private final class Candidate {
+    private final Loop loop;
+    private final Command command;
+    private final Footprint footprint;
+    private final boolean leasesDue;
+    private final long deadlineNs;
+    private final @Nullable ClientWrite write;
+
+    Candidate(
+        Loop loop,
+        Command command,
+        Footprint footprint,
+        boolean leasesDue,
+        long deadlineNs,
+        @Nullable ClientWrite write) {
+      this.loop = loop;
+      this.command = command;
+      this.footprint = footprint;
+      this.leasesDue = leasesDue;
+      this.deadlineNs = deadlineNs;
+      this.write = write;
+    }
+
+    Future<Outcome> judge(View view) {
+      Smallest smallest = capacity.smallest();
+      EngineState state = view.engine().base().state();
+      boolean heapAtRisk =
+          !(command.hasExpireLeases() || command.hasCompaction())
+              && Estimate.mostHeapBytes(state) > FullLeases.limitBytes(smallest);
+      boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
+      if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
+        return send(loop, command, deadlineNs, write);
+      }
+      long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
+      long nowNs = loop.nowNs();
+      if (nowNs - postponedNs >= POSTPONED_NS) {
+        postponed = Set.of();
+      }
+      Set<Long> skipped = postponed;
+      return member
+          .readers
+          .submit(
+              loop,
+              () -> measure(view, smallest, diskBytes, skipped, nowNs),
+              EtcdError.TOO_MANY_REQUESTS)
+          .compose(
+              fitting -> admit(fitting, diskAtRisk ? fitting.diskBytes : 0),
+              // Busy readers must not keep leases alive on a disk that has space (P22).
+              cause ->
+                  command.hasExpireLeases() && !smallest.diskFull()
+                      ? send(loop, command, deadlineNs, write)
+                      : Future.failedFuture(cause));
+    }
+
+    /** Any other command is refused when it is applied, and must learn nothing about the keys. */
+    private boolean isPermitted(View view) {
+      return command.getByMember()
+          || Authorizer.check(view.auth(), Caller.of(command), Access.of(command)) == null;
+    }
+
+    /** Runs on a reader thread, and throws the refusal. */
+    private Fitting measure(
+        View view, Smallest smallest, long diskBytes, Set<Long> skipped, long nowNs) {
+      Refusals refusals = new Refusals(member.id, smallest);
+      try (Snapshot snapshot = view.engine().snapshot()) {
+        if (command.hasExpireLeases()) {
+          return fittingLeases(snapshot, smallest, diskBytes, skipped);
+        }
+        Estimate estimate =
+            new Estimate(snapshot, smallest, smallest.revisionBytes(), diskBytes).add(footprint);
+        if (command.hasCompaction()) {
+          estimate.addCompaction(command.getCompaction().getRevision());
+        }
+        if (!estimate.fits()) {
+          throw estimate.exceedsHeap()
+              ? refusals.tooManyKeys(command, estimate.keys())
+              : refusals.tooLittleDisk(command, estimate.keys(), diskBytes);
+        }
+        long fullLease =
+            leasesDue
+                ? member.fullLeases.find(footprint.puts(), view, snapshot, smallest, nowNs)
+                : 0;
+        if (fullLease != 0) {
+          throw refusals.leaseFull(fullLease);
+        }
+        return new Fitting(command, estimate.diskBytes());
+      }
+    }
+
+    /** Leaves out the leases that do not fit: one large lease must not keep the others alive. */
+    private Fitting fittingLeases(
+        Snapshot snapshot, Smallest smallest, long diskBytes, Set<Long> skipped) {
+      ExpireLeases.Builder expiry = command.getExpireLeases().toBuilder().clearIds();
+      long usedBytes = 0;
+      for (long id : footprint.endedLeases()) {
+        Estimate lease = new Estimate(snapshot, smallest, UNLIMITED, diskBytes - usedBytes);
+        if (!skipped.contains(id) && lease.addLease(id).fits()) {
+          expiry.addIds(id);
+          usedBytes += lease.diskBytes();
+        }
+      }
+      return new Fitting(command.toBuilder().setExpireLeases(expiry).build(), usedBytes);
+    }
+
+    private Future<Outcome> admit(Fitting fitting, long diskBytes) {
+      if (command.hasExpireLeases() && !postponeAllBut(fitting.command.getExpireLeases())) {
+        Refusals refusals = new Refusals(member.id, capacity.smallest());
+        return Future.failedFuture(
+            refusals.tooLittleDisk(command, 0, capacity.availableDiskBytes()));
+      }
+      if (diskBytes == 0) {
+        return send(loop, fitting.command, deadlineNs, write);
+      }
+      Reservation reservation = capacity.reserve(diskBytes);
+      if (reservation == null) { // another command has taken the space meanwhile
+        return judge(consensus.view());
+      }
+      // A command that has timed out may be committed; the view may be ahead of the status.
+      return send(loop, fitting.command, deadlineNs, write)
+          .onComplete(
+              done ->
+                  reservation.endAt(
+                      Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex())));
+    }
+
+    /** Returns whether any lease is left to expire now. */
+    private boolean postponeAllBut(ExpireLeases fitting) {
+      if (fitting.getIdsCount() == footprint.endedLeases().size()) {
+        return true;
+      }
+      Set<Long> all = new HashSet<>(postponed);
+      all.addAll(footprint.endedLeases());
+      fitting.getIdsList().forEach(all::remove);
+      if (postponed.isEmpty()) {
+        postponedNs = loop.nowNs();
+        LOG.warn(
+            "{} expired leases keep their keys: the disk has too little space to delete them;"
+                + " compact to the newest revision, delete their keys in parts, or free space",
+            all.size());
+      }
+      postponed = all;
+      return fitting.getIdsCount() > 0;
+    }
+  }
+}

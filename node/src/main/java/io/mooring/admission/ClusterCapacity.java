@@ -1,0 +1,207 @@
+package io.mooring.admission;
+
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.internalpb.MemberCapacity;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.machine.View;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How large a command every member can apply. Each member reports its own capacity to the others
+ * with its pings, and the smallest heap and the fullest disk set the limits. A member that is away
+ * still counts with its heap, since it will apply the log; its disk is unknown.
+ *
+ * <p>A disk shows a command only when the engine has committed it. Until then the command holds a
+ * reservation, so that several commands cannot count on the same space.
+ *
+ * <p>One for each member. Any thread; never blocks.
+ */
+public final class ClusterCapacity {
+
+  /** The size of what has no limit; sums of it do not overflow. */
+  public static final long UNLIMITED = Long.MAX_VALUE / 8;
+
+  /** Measurements of this member after which the disk of a silent one no longer counts. */
+  static final long REPORT_LIFETIME = TimeUnit.SECONDS.toNanos(10) / DiskSpace.CHECK_INTERVAL_NS;
+
+  /**
+   * Stands for a member that has raised the alarm and reports nothing, as those of 0.1.0 do. Its
+   * space is a quarter of what a disk has left when the alarm comes.
+   */
+  private static final MemberCapacity UNREPORTED =
+      MemberCapacity.newBuilder()
+          .setDiskBytes(32L << 20)
+          .setDiskIndex(Long.MAX_VALUE)
+          .setCopiesBelow(Long.MAX_VALUE)
+          .build();
+
+  private final long memberId;
+  private final long revisionBytes;
+  private final Supplier<View> view;
+
+  // Guarded by this.
+  private final Map<Long, Report> reports = new HashMap<>();
+  private final ArrayDeque<Reservation> reservations = new ArrayDeque<>();
+  private long reservedBytes;
+  private long measurements;
+
+  private volatile Smallest smallest;
+
+  private record Report(MemberCapacity capacity, long atMeasurement) {}
+
+  /**
+   * The limits of all members together; {@link MemberCapacity} explains the figures.
+   *
+   * @param heapMemberId the member with the smallest heap
+   * @param diskMemberId the member with the fullest disk
+   */
+  record Smallest(
+      long revisionBytes,
+      boolean limitsDeletes,
+      long heapMemberId,
+      long diskBytes,
+      boolean diskFull,
+      long copiesBelow,
+      long diskMemberId) {}
+
+  /** Disk space for one command. */
+  static final class Reservation {
+    private final long bytes;
+    private volatile long index = Long.MAX_VALUE;
+
+    private Reservation(long bytes) {
+      this.bytes = bytes;
+    }
+
+    /** Ends the reservation with the first measurement that includes a log index. */
+    void endAt(long appliedIndex) {
+      index = appliedIndex;
+    }
+  }
+
+  /**
+   * Begins with this member alone, and an unlimited disk.
+   *
+   * @param revisionBytes heap that the changes of one revision may take on this member
+   * @param view the newest view of this member
+   */
+  public ClusterCapacity(long memberId, long revisionBytes, Supplier<View> view) {
+    this.memberId = memberId;
+    this.revisionBytes = revisionBytes;
+    this.view = view;
+    reports.put(memberId, ownReport(UNLIMITED, false, 0));
+    smallest = combine();
+  }
+
+  /**
+   * Records a measurement of this member's disk.
+   *
+   * @param diskBytes that deletes may use, 0 or more
+   * @param full whether even the deletes of single keys count
+   * @param appliedIndex the engine had committed this entry before the disk was measured
+   */
+  public synchronized void measured(long diskBytes, boolean full, long appliedIndex) {
+    measurements++;
+    reports.put(memberId, ownReport(diskBytes, full, appliedIndex));
+    smallest = combine();
+  }
+
+  private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
+    MvccEngine engine = view.get().engine().base();
+    MemberCapacity.Builder own =
+        MemberCapacity.newBuilder()
+            .setRevisionBytes(revisionBytes)
+            .setHeapResident(engine.heapResident())
+            .setDiskBytes(diskBytes)
+            .setDiskFull(full)
+            .setDiskIndex(appliedIndex)
+            .setCopiesBelow(engine.copiesVersionsBelow());
+    return new Report(own.build(), measurements);
+  }
+
+  /** Returns what this member reports to the others. */
+  public synchronized MemberCapacity own() {
+    return Objects.requireNonNull(reports.get(memberId)).capacity;
+  }
+
+  /** Records the report of another member. */
+  public synchronized void reported(long otherId, MemberCapacity capacity) {
+    reports.put(otherId, new Report(capacity, measurements));
+    smallest = combine();
+  }
+
+  /**
+   * Also ends the reservations that the fullest disk shows. In a tie this member is the smallest.
+   */
+  private Smallest combine() {
+    View now = view.get();
+    reports.keySet().removeIf(id -> id != memberId && now.members().get(id) == null);
+    Map<Long, MemberCapacity> disks = new TreeMap<>();
+    for (AlarmMember alarm : now.alarms().list(AlarmType.NOSPACE)) {
+      long id = alarm.getMemberID();
+      if (!reports.containsKey(id) && now.members().get(id) != null) {
+        disks.put(id, UNREPORTED);
+      }
+    }
+    long heapBytes = revisionBytes;
+    long heapId = memberId;
+    boolean limitsDeletes = false;
+    for (Map.Entry<Long, Report> each : reports.entrySet()) {
+      MemberCapacity capacity = each.getValue().capacity;
+      limitsDeletes |= !capacity.getHeapResident();
+      if (capacity.getRevisionBytes() < heapBytes) {
+        heapBytes = capacity.getRevisionBytes();
+        heapId = each.getKey();
+      }
+      if (measurements - each.getValue().atMeasurement < REPORT_LIFETIME) {
+        disks.put(each.getKey(), capacity);
+      }
+    }
+    MemberCapacity fullest = own();
+    long diskId = memberId;
+    boolean full = false;
+    long copiesBelow = 0;
+    for (Map.Entry<Long, MemberCapacity> each : disks.entrySet()) {
+      MemberCapacity disk = each.getValue();
+      full |= disk.getDiskFull();
+      copiesBelow = Math.max(copiesBelow, disk.getCopiesBelow());
+      if (disk.getDiskBytes() < fullest.getDiskBytes()) {
+        fullest = disk;
+        diskId = each.getKey();
+      }
+    }
+    long shownIndex = Math.min(fullest.getDiskIndex(), own().getDiskIndex());
+    while (!reservations.isEmpty() && reservations.element().index <= shownIndex) {
+      reservedBytes -= reservations.remove().bytes;
+    }
+    return new Smallest(
+        heapBytes, limitsDeletes, heapId, fullest.getDiskBytes(), full, copiesBelow, diskId);
+  }
+
+  Smallest smallest() {
+    return smallest;
+  }
+
+  /** The disk space that a further command may use. */
+  synchronized long availableDiskBytes() {
+    return Math.max(0, smallest.diskBytes - reservedBytes);
+  }
+
+  /** Reserves disk space; returns null if so much is not available. */
+  synchronized @Nullable Reservation reserve(long bytes) {
+    if (bytes > availableDiskBytes()) {
+      return null;
+    }
+    reservedBytes += bytes;
+    reservations.add(new Reservation(bytes));
+    return reservations.getLast();
+  }
+}

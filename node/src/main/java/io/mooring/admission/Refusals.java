@@ -1,0 +1,69 @@
+package io.mooring.admission;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.internalpb.Command;
+import io.mooring.machine.mvcc.TxnShape;
+
+/**
+ * The errors for commands that are too large. Each says what would fit.
+ *
+ * @param memberId this member; an error names another one whose limit it is
+ */
+record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
+
+  EtcdException tooManyKeys(Command command, long keys) {
+    return ofHeap(
+        "the request changes too many keys at once for this member's heap; "
+            + (command.hasLeaseRevoke()
+                ? "delete the keys of the lease first, in ranges of"
+                : "split it into requests of")
+            + " at most "
+            + keys
+            + " keys");
+  }
+
+  EtcdException leaseFull(long leaseId) {
+    return ofHeap(
+        "lease %016x has as many keys as this member's heap can delete".formatted(leaseId)
+            + " at once; use another lease");
+  }
+
+  /** Not RESOURCE_EXHAUSTED, after which clients repeat the same request. */
+  private EtcdException ofHeap(String reason) {
+    String text = "mooring: " + reason + ", or raise -Xmx on all members";
+    return new TransportError(Code.FAILED_PRECONDITION, text + limitOf(smallest.heapMemberId()))
+        .exception();
+  }
+
+  EtcdException tooLittleDisk(Command command, long keys, long limitBytes) {
+    String what = "delete";
+    String advice;
+    if (command.hasTxn() && TxnShape.puts(command.getTxn())) {
+      what = "transaction";
+      advice = "split it, or compact to the newest revision";
+    } else if (command.hasCompaction()) {
+      what = "compaction";
+      advice = "compact to the newest revision, which needs no space";
+    } else if (keys == 0) {
+      advice = "compact to the newest revision and try again";
+    } else {
+      advice =
+          "delete at most "
+              + keys
+              + (command.hasLeaseRevoke() ? " of the lease's keys" : " keys")
+              + " at a time and compact to the newest revision after each delete";
+    }
+    String details =
+        what + ", which writes more than the " + limitBytes / 1024 + " KiB that it may use: ";
+    return MooringError.NO_DISK_SPACE
+        .error(details + advice + ", or free space on the disk" + limitOf(smallest.diskMemberId()))
+        .exception();
+  }
+
+  private String limitOf(long smallestId) {
+    return smallestId == memberId ? "" : " (the limit is that of member %x)".formatted(smallestId);
+  }
+}

@@ -1,0 +1,21 @@
+/**
+ * Decides whether a write may be proposed. Afterwards it is too late: every member must apply a
+ * committed command, and again at each start, so one that exhausts a heap or a disk stops them all.
+ *
+ * <pre>
+ *   a write that would                    is refused with             by
+ *   exceed the quota, or fill a disk      NOSPACE                     Admission.checkSpace, SpaceAlarms
+ *   change more keys than a heap holds    "too many keys at once"     Admission, Estimate
+ *   write more than a disk has left       "too little disk space"     Admission, Estimate
+ *   give a lease too many keys to expire  "use another lease"         Admission, FullLeases
+ * </pre>
+ *
+ * <p>{@link io.mooring.admission.DiskSpace} measures this member, and {@link
+ * io.mooring.admission.ClusterCapacity} knows what the smallest member can take.
+ *
+ * <p>Internal: not a supported API.
+ */
+@NullMarked
+package io.mooring.admission;
+
+import org.jspecify.annotations.NullMarked;

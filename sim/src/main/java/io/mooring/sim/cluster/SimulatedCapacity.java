@@ -1,0 +1,56 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.admission.ClusterCapacity;
+import io.mooring.api.internalpb.MemberCapacity;
+import io.mooring.eventloop.Loop;
+import io.vertx.core.Future;
+
+/**
+ * The heap and the disk of a member, as admission sees them. In some lives they are so small that
+ * the deletes of {@link LeaseHolder} are refused, and expiries are postponed.
+ */
+final class SimulatedCapacity {
+
+  /** Keys of {@link LeaseHolder} that a small heap can delete at once. */
+  static final int SMALL_HEAP_KEYS = 3;
+
+  private static final long SMALL_HEAP_BYTES = 9_000;
+
+  final ClusterCapacity cluster;
+  final boolean smallHeap;
+  private final RunningMember life;
+  private final Loop loop;
+
+  SimulatedCapacity(RunningMember life, Loop loop) {
+    this.life = life;
+    this.loop = loop;
+    smallHeap = life.member.random.nextInt(4) == 0;
+    long heapBytes = smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
+    cluster = new ClusterCapacity(life.member.id, heapBytes, life.apply::view);
+  }
+
+  /** Measures the disk, reports to a random member, and does so again after a while. */
+  void measure() {
+    World world = life.world;
+    Member member = life.member;
+    boolean full =
+        world.settings.fullDisks() && !world.transport.calm && member.random.nextInt(8) == 0;
+    cluster.measured(
+        full ? member.random.nextLong(20_000) : ClusterCapacity.UNLIMITED,
+        full,
+        life.apply.view().appliedIndex());
+    long to = world.anyMember().id;
+    MemberCapacity report = cluster.own();
+    if (to != member.id) {
+      world.network.ask(
+          life,
+          to,
+          other -> {
+            other.capacity.cluster.reported(member.id, report);
+            return Future.succeededFuture();
+          },
+          answer -> {});
+    }
+    loop.timer(200 * Settings.MS, this::measure);
+  }
+}
