@@ -16,8 +16,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The disk of the engine counts as full when less than {@link #ENGINE_FLOOR_BYTES} would be left
  * once the engine has written all that was committed. The log continues in a new segment every few
- * megabytes, so its disk needs {@link #LOG_FLOOR_BYTES} in any case. On a small disk both floors
- * are an eighth of it.
+ * megabytes, so its disk needs {@link #LOG_FLOOR_BYTES} in any case. On a small disk a floor is an
+ * eighth of it. Where log and engine share one, the log's floor is a quarter of the engine's: the
+ * file of LMDB grows up to the engine's floor and never shrinks, and must leave that of the log.
  *
  * <pre>
  *   1 GiB disk, 200 MiB free, 20 MiB to be written     180 MiB left of 128: not full
@@ -194,8 +195,8 @@ public final class DiskSpace {
     spareBytes = spareBytes(engine, growthBytes);
     boolean wasNearlyFull = nearlyFull;
     nearlyFull =
-        isShort(engine, growthBytes, ENGINE_FLOOR_BYTES)
-            || isShort(log, 0, LOG_FLOOR_BYTES)
+        isShort(engine, growthBytes, floorBytes(engine, ENGINE_FLOOR_BYTES))
+            || isShort(log, 0, logFloorBytes(engine, log))
             || storage.logLacksSpace();
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
     freeBytes = Math.min(knownFreeBytes(engine), knownFreeBytes(log));
@@ -247,7 +248,7 @@ public final class DiskSpace {
     }
     long bytes = engine.freeBytes - floorBytes(engine, ENGINE_FLOOR_BYTES) / RESERVE_PART;
     bytes = Math.min(bytes, ClusterCapacity.UNLIMITED);
-    long logBytes = withHysteresis(floorBytes(engine, LOG_FLOOR_BYTES));
+    long logBytes = withHysteresis(logFloorBytes(engine, engine));
     return Math.max(0, Math.max(bytes - growthBytes - logBytes, bytes / DELETE_PART));
   }
 
@@ -259,8 +260,7 @@ public final class DiskSpace {
     }
   }
 
-  private boolean isShort(Disk disk, long growthBytes, long mostFloorBytes) {
-    long floorBytes = floorBytes(disk, mostFloorBytes);
+  private boolean isShort(Disk disk, long growthBytes, long floorBytes) {
     return disk.totalBytes != 0
         && disk.freeBytes - growthBytes < (nearlyFull ? withHysteresis(floorBytes) : floorBytes);
   }
@@ -272,6 +272,13 @@ public final class DiskSpace {
 
   private static long floorBytes(Disk disk, long mostFloorBytes) {
     return Math.min(mostFloorBytes, disk.totalBytes / DISK_PART);
+  }
+
+  /** Disks of the same size are taken for one. */
+  private static long logFloorBytes(Disk engine, Disk log) {
+    return engine.totalBytes == log.totalBytes
+        ? floorBytes(log, ENGINE_FLOOR_BYTES) / (ENGINE_FLOOR_BYTES / LOG_FLOOR_BYTES)
+        : floorBytes(log, LOG_FLOOR_BYTES);
   }
 
   /** A disk is full until a quarter more than its floor is free, or the alarm would come and go. */

@@ -80,6 +80,14 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   }
 
   @Test
+  void onASmallDiskAFileThatHasGrownToTheFloorLeavesTheLogEnough() {
+    assertThat(isFullWith(31 * MIB, 256 * MIB)).isTrue();
+    growthBytes = -100 * MIB;
+    assertThat(isFullWith(15 * MIB, 256 * MIB)).isFalse();
+    assertThat(isFullWith(7 * MIB, 256 * MIB)).isTrue();
+  }
+
+  @Test
   void asksTheEngineForSpaceWhileTheDiskIsFull() {
     assertThat(isFullWith(GIB, 200 * GIB)).isFalse();
     scheduler.advance(3 * DiskSpace.RELEASE_CHECKS * DiskSpace.CHECK_INTERVAL_NS);

@@ -92,6 +92,14 @@ class FullDiskIT {
     }
   }
 
+  /** {@link TightDiskIT} has the other engines, on a larger disk. */
+  @ParameterizedTest
+  @CsvSource({"inline", "separate"})
+  @Covers({"S20", "F13"})
+  void theAlarmEndsThoughTheFileOfLmdbNeverShrinks(String layout) throws Exception {
+    new ScatteredKeys(temp, "lmdb", layout, "150m").fillAndFollowTheAdvice();
+  }
+
   /** Puts values until there is no space for them; returns the number of stored values. */
   private static int fill(RawClient client) {
     for (int i = 0; i < MOST_VALUES; i++) {

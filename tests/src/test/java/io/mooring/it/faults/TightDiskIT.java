@@ -77,6 +77,14 @@ class TightDiskIT {
     }
   }
 
+  /** The keys of a range are scattered over the history, so that small deletes free no pages. */
+  @ParameterizedTest
+  @CsvSource({"lmdb, inline", "lmdb, separate", "rocksdb, inline", "rocksdb, separate", "memory,"})
+  @Covers({"S20", "F13"})
+  void scatteredKeysAreGoneAfterAFewRounds(String engine, String layout) throws Exception {
+    new ScatteredKeys(temp, engine, layout, "260m").fillAndFollowTheAdvice();
+  }
+
   /** Deletes as many keys as the member takes, and compacts; returns whether all are gone. */
   private boolean followAdvice(RawClient client) {
     RawClient.Reply<DeleteRangeResponse> reply = deleteBelow(client, stored);

@@ -4,6 +4,9 @@ import static io.mooring.auth.Accounts.NO_DEADLINE;
 import static io.mooring.auth.Accounts.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.admission.Admission;
+import io.mooring.admission.ClusterCapacity;
+import io.mooring.admission.SpaceQuota;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.auth.Accounts;
@@ -16,12 +19,10 @@ import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseReader;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.read.RevisionLimit;
 import io.mooring.service.AccessControl;
 import io.mooring.service.AuthService;
 import io.mooring.service.CallContext;
 import io.mooring.service.Credentials;
-import io.mooring.service.HeapGuard;
 import io.mooring.service.Proposer;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.ServiceStats;
@@ -29,7 +30,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.util.Queue;
-import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -130,7 +130,15 @@ class LoginStormIT {
             ServiceLimits.DEFAULT,
             new ServiceStats(),
             ReplyBudget.ofHeap(Resources.PROCESS),
-            new HeapGuard(RevisionLimit.ofHeap(Resources.PROCESS, task -> false), new Random(1)));
+            new Admission(
+                new Admission.Shared(
+                    1,
+                    accounts,
+                    task -> false,
+                    new ClusterCapacity(1, ClusterCapacity.UNLIMITED, accounts::view),
+                    SpaceQuota.NONE,
+                    () -> false),
+                1));
     return new AuthService(accounts.consensus, access, proposer, passwords, tokens);
   }
 }

@@ -31,6 +31,14 @@ final class StoreWriter {
    */
   private static final long IDLE_NS = 1_000_000_000;
 
+  /**
+   * Free space for each row that a transaction merges. LMDB copies a page for a scattered row, and
+   * reuses it only two transactions later; these copies must not fill a small disk.
+   */
+  private static final long MERGE_ROW_SPACE_BYTES = 128 << 10;
+
+  private static final int MIN_MERGE_ROWS = 256;
+
   /** How often to check whether a pin still blocks compaction. */
   private static final long PIN_WAIT_NS = 1_000_000_000;
 
@@ -221,7 +229,8 @@ final class StoreWriter {
       if (!meta.separating && layout.appliesTo(meta)) {
         compactor.stopTruncating();
       }
-      merger.merge(txn, Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0));
+      int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);
+      merger.merge(txn, rows <= MIN_MERGE_ROWS ? rows : Math.min(rows, mergeRowsWithinSpace()));
       meta.write(txn, codec);
       // Publish the limits before the commit: readers must know them before they can see what the
       // limits describe.
@@ -249,6 +258,16 @@ final class StoreWriter {
       reclaimedRevision = meta.historyFrom;
       config.listener().reclaimed(meta.historyFrom);
     }
+  }
+
+  private int mergeRowsWithinSpace() {
+    long freeBytes = thread == null ? 0 : freeBytes();
+    if (freeBytes == 0) { // unknown
+      return Integer.MAX_VALUE;
+    }
+    OrderedStore.Sizes sizes = store.sizes();
+    long rows = (freeBytes + sizes.allocatedBytes() - sizes.inUseBytes()) / MERGE_ROW_SPACE_BYTES;
+    return (int) Math.max(MIN_MERGE_ROWS, Math.min(Integer.MAX_VALUE, rows));
   }
 
   private int takenPuts() {
