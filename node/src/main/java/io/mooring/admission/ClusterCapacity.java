@@ -5,12 +5,15 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.machine.View;
-import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,13 +50,11 @@ public final class ClusterCapacity {
   private final long revisionBytes;
   private final Supplier<View> view;
 
-  // Guarded by this.
-  private final Map<Long, Report> reports = new HashMap<>();
-  private final ArrayDeque<Reservation> reservations = new ArrayDeque<>();
-  private long reservedBytes;
-  private long measurements;
-
-  private volatile Smallest smallest;
+  private final Map<Long, Report> reports = new ConcurrentHashMap<>();
+  private final Queue<Reservation> reservations = new ConcurrentLinkedQueue<>();
+  private final AtomicLong reservedBytes = new AtomicLong();
+  private final AtomicLong measurements = new AtomicLong();
+  private final AtomicReference<Smallest> smallest;
 
   private record Report(MemberCapacity capacity, long atMeasurement) {}
 
@@ -62,6 +63,7 @@ public final class ClusterCapacity {
    *
    * @param heapMemberId the member with the smallest heap
    * @param diskMemberId the member with the fullest disk
+   * @param diskIndex the last entry that both that disk and this member's show
    */
   record Smallest(
       long revisionBytes,
@@ -70,7 +72,8 @@ public final class ClusterCapacity {
       long diskBytes,
       boolean diskFull,
       long copiesBelow,
-      long diskMemberId) {}
+      long diskMemberId,
+      long diskIndex) {}
 
   /** Disk space for one command. */
   static final class Reservation {
@@ -98,7 +101,7 @@ public final class ClusterCapacity {
     this.revisionBytes = revisionBytes;
     this.view = view;
     reports.put(memberId, ownReport(UNLIMITED, false, 0));
-    smallest = combine();
+    smallest = new AtomicReference<>(combine());
   }
 
   /**
@@ -108,10 +111,10 @@ public final class ClusterCapacity {
    * @param full whether even the deletes of single keys count
    * @param appliedIndex the engine had committed this entry before the disk was measured
    */
-  public synchronized void measured(long diskBytes, boolean full, long appliedIndex) {
-    measurements++;
+  public void measured(long diskBytes, boolean full, long appliedIndex) {
+    measurements.incrementAndGet();
     reports.put(memberId, ownReport(diskBytes, full, appliedIndex));
-    smallest = combine();
+    update();
   }
 
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
@@ -124,23 +127,34 @@ public final class ClusterCapacity {
             .setDiskFull(full)
             .setDiskIndex(appliedIndex)
             .setCopiesBelow(engine.copiesVersionsBelow());
-    return new Report(own.build(), measurements);
+    return new Report(own.build(), measurements.get());
   }
 
   /** Returns what this member reports to the others. */
-  public synchronized MemberCapacity own() {
+  public MemberCapacity own() {
     return Objects.requireNonNull(reports.get(memberId)).capacity;
   }
 
   /** Records the report of another member. */
-  public synchronized void reported(long otherId, MemberCapacity capacity) {
-    reports.put(otherId, new Report(capacity, measurements));
-    smallest = combine();
+  public void reported(long otherId, MemberCapacity capacity) {
+    reports.put(otherId, new Report(capacity, measurements.get()));
+    update();
   }
 
-  /**
-   * Also ends the reservations that the fullest disk shows. In a tie this member is the smallest.
-   */
+  /** Follows a report, and ends the reservations that the fullest disk shows. */
+  private void update() {
+    smallest.updateAndGet(old -> combine());
+    long shownIndex = smallest().diskIndex;
+    for (Reservation oldest = reservations.peek();
+        oldest != null && oldest.index <= shownIndex;
+        oldest = reservations.peek()) {
+      if (reservations.remove(oldest)) {
+        reservedBytes.addAndGet(-oldest.bytes);
+      }
+    }
+  }
+
+  /** In a tie this member is the smallest. */
   private Smallest combine() {
     View now = view.get();
     reports.keySet().removeIf(id -> id != memberId && now.members().get(id) == null);
@@ -161,7 +175,7 @@ public final class ClusterCapacity {
         heapBytes = capacity.getRevisionBytes();
         heapId = each.getKey();
       }
-      if (measurements - each.getValue().atMeasurement < REPORT_LIFETIME) {
+      if (measurements.get() - each.getValue().atMeasurement < REPORT_LIFETIME) {
         disks.put(each.getKey(), capacity);
       }
     }
@@ -179,29 +193,38 @@ public final class ClusterCapacity {
       }
     }
     long shownIndex = Math.min(fullest.getDiskIndex(), own().getDiskIndex());
-    while (!reservations.isEmpty() && reservations.element().index <= shownIndex) {
-      reservedBytes -= reservations.remove().bytes;
-    }
     return new Smallest(
-        heapBytes, limitsDeletes, heapId, fullest.getDiskBytes(), full, copiesBelow, diskId);
+        heapBytes,
+        limitsDeletes,
+        heapId,
+        fullest.getDiskBytes(),
+        full,
+        copiesBelow,
+        diskId,
+        shownIndex);
   }
 
   Smallest smallest() {
-    return smallest;
+    return Objects.requireNonNull(smallest.get());
   }
 
   /** The disk space that a further command may use. */
-  synchronized long availableDiskBytes() {
-    return Math.max(0, smallest.diskBytes - reservedBytes);
+  long availableDiskBytes() {
+    long reserved = reservedBytes.get(); // first: an update ends reservations last
+    return Math.max(0, smallest().diskBytes - reserved);
   }
 
   /** Reserves disk space; returns null if so much is not available. */
-  synchronized @Nullable Reservation reserve(long bytes) {
-    if (bytes > availableDiskBytes()) {
-      return null;
-    }
-    reservedBytes += bytes;
-    reservations.add(new Reservation(bytes));
-    return reservations.getLast();
+  @Nullable Reservation reserve(long bytes) {
+    long reserved;
+    do {
+      reserved = reservedBytes.get();
+      if (reserved + bytes > smallest().diskBytes) {
+        return null;
+      }
+    } while (!reservedBytes.compareAndSet(reserved, reserved + bytes));
+    Reservation reservation = new Reservation(bytes);
+    reservations.add(reservation);
+    return reservation;
   }
 }
