@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Which certificates a member accepts of a client and of a server, in real handshakes. The verdicts
- * are those of Go 1.26, except where a row says otherwise.
+ * are those of Go 1.26. {@link GoVerdictsTest} has many more chains, without handshakes.
  */
 class CertificateRulesTest {
 
@@ -109,9 +109,12 @@ class CertificateRulesTest {
             "unknown critical extension",
             ca().leaf().critical(new ASN1ObjectIdentifier("1.2.3.4"), DERNull.INSTANCE)),
         refused("MD5", ca().key("RSA").leaf().signedWith("MD5withRSA")),
-        refused(
-            "SHA-1, no digitalSignature",
-            ca().leaf().signedWith("SHA1withECDSA").with(keyUsage, ENCIPHERS)));
+        refused("SHA-1", ca().leaf().signedWith("SHA1withECDSA")),
+        new Row(
+            "the host as common name",
+            true,
+            false,
+            ca().leaf().subject("CN=localhost").without(subjectAlternativeName)));
   }
 
   static Stream<Row> cas() {
@@ -152,17 +155,8 @@ class CertificateRulesTest {
         refused("a missing policy", ca().intermediate().with(policyConstraints, policy).leaf()));
   }
 
-  /** Go refuses these, but clusters of Mooring run with them. */
-  static Stream<Row> legacy() {
-    return Stream.of(
-        accepted("SHA-1", ca().leaf().signedWith("SHA1withECDSA")),
-        accepted(
-            "the host as common name",
-            ca().leaf().subject("CN=localhost").without(subjectAlternativeName)));
-  }
-
   @ParameterizedTest
-  @MethodSource({"leaves", "cas", "legacy"})
+  @MethodSource({"leaves", "cas"})
   @Tag("long")
   void verdicts(Row row) throws Exception {
     REGULAR.write(directory, "regular");

@@ -1,31 +1,14 @@
 package io.mooring.net.tls;
 
-import java.io.IOException;
-import java.security.AlgorithmParameters;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
-import java.security.spec.MGF1ParameterSpec;
-import java.security.spec.PSSParameterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
-import org.bouncycastle.asn1.ASN1ObjectIdentifier;
-import org.bouncycastle.asn1.edec.EdECObjectIdentifiers;
-import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
-import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
-import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Netscape's type, names that are not empty), and less of a CA: it ignores the extended key usage
  * of all, and the validity, path length and name constraints of a trusted one.
  *
- * <p>A path with anything that these rules do not cover, such as SHA-1, policy constraints or
- * another critical extension, must pass the JDK's validator as well.
+ * <p>It must accept nothing that Go refuses. {@code GoVerdictsTest} compares the two.
  */
 final class ChainVerifier {
 
@@ -59,48 +41,22 @@ final class ChainVerifier {
       "none of the trusted CAs has signed the certificate of the other side";
 
   /** Bounds the work for a crafted chain, as in Go. */
-  private static final int MAX_SIGNATURES = 100;
+  private static final int MAX_CANDIDATES = 100;
 
-  private static final int KEY_CERT_SIGN = 5;
-  private static final int MIN_RSA_BITS = 1024;
-  private static final Set<Integer> CURVE_BITS = Set.of(256, 384, 521);
-
-  /** The digests of RSASSA-PSS, with the one length of salt that Go accepts for each. */
-  private static final Map<String, Integer> SALT_BYTES =
-      Map.of("SHA-256", 32, "SHA-384", 48, "SHA-512", 64);
-
-  private static final List<String> SIGNATURES =
-      ids(
-          PKCSObjectIdentifiers.sha256WithRSAEncryption,
-          PKCSObjectIdentifiers.sha384WithRSAEncryption,
-          PKCSObjectIdentifiers.sha512WithRSAEncryption,
-          X9ObjectIdentifiers.ecdsa_with_SHA256,
-          X9ObjectIdentifiers.ecdsa_with_SHA384,
-          X9ObjectIdentifiers.ecdsa_with_SHA512,
-          EdECObjectIdentifiers.id_Ed25519);
-
-  /** Extensions that may be critical. Policies restrict nothing without policy constraints. */
-  private static final List<String> EXTENSIONS =
-      ids(
-          Extension.basicConstraints,
-          Extension.keyUsage,
-          Extension.extendedKeyUsage,
-          Extension.subjectAlternativeName,
-          Extension.nameConstraints,
-          Extension.cRLDistributionPoints,
-          Extension.certificatePolicies,
-          Extension.inhibitAnyPolicy);
+  private static final int MAX_PRESENTED_RSA_BITS = 8192;
 
   private final List<X509Certificate> trusted;
   private final List<X509Certificate> presented;
   private final Role role;
   private final Instant now;
 
-  /** From the leaf up to the candidate that is being tried. */
-  private final List<X509Certificate> path = new ArrayList<>();
+  private final List<ParsedCertificate> intermediates = new ArrayList<>();
 
-  private boolean byCommonName;
-  private int signatures;
+  /** From the leaf up to the candidate that is being tried. */
+  private final List<ParsedCertificate> path = new ArrayList<>();
+
+  private int candidates;
+  private boolean found;
 
   /** Why the first path that led anywhere was refused. */
   private @Nullable CertificateException refusal;
@@ -118,194 +74,152 @@ final class ChainVerifier {
     this.now = now;
   }
 
-  /** Notes that the common name stands for the host, which only the JDK's rules cover. */
-  void identifiedByCommonName() {
-    byCommonName = true;
-  }
-
   /**
    * Verifies the certificate.
    *
    * @throws CertificateException says why it is refused
    */
   void verify() throws CertificateException {
-    X509Certificate leaf = presented.get(0);
+    for (X509Certificate each : new LinkedHashSet<>(presented)) {
+      if (each.getPublicKey() instanceof RSAPublicKey rsa
+          && rsa.getModulus().bitLength() > MAX_PRESENTED_RSA_BITS) {
+        throw refuse(each, "has an RSA key of more than " + MAX_PRESENTED_RSA_BITS + " bits");
+      }
+      intermediates.add(parse(each));
+    }
+    ParsedCertificate leaf = intermediates.remove(0);
     checkUsable(leaf);
     path.add(leaf);
-    if (trusted.contains(leaf)) {
-      checkPath();
-    } else if (!extend()) {
+    if (trusted.contains(leaf.x509)) {
+      return;
+    }
+    extend();
+    if (candidates > MAX_CANDIDATES) {
+      throw leaf.refuse("has more than " + MAX_CANDIDATES + " possible issuers in its chain");
+    }
+    if (!found) {
       throw refusal == null ? new CertificateException(UNKNOWN_CA) : refusal;
     }
   }
 
-  /** Tries each issuer of the last certificate of the path. Returns whether one completes it. */
-  private boolean extend() {
-    for (X509Certificate candidate : trusted) {
-      if (tryIssuer(candidate, true)) {
-        return true;
-      }
+  private static ParsedCertificate parse(X509Certificate certificate) throws CertificateException {
+    ParsedCertificate parsed = ParsedCertificate.of(certificate);
+    if (!parsed.key.isAccepted) {
+      throw parsed.refuse("has another key than " + Algorithms.KEYS);
     }
-    for (X509Certificate candidate : presented) {
-      if (tryIssuer(candidate, false)) {
-        return true;
-      }
-    }
-    return false;
+    return parsed;
   }
 
-  private boolean tryIssuer(X509Certificate issuer, boolean isTrusted) {
-    if (path.contains(issuer) || !hasSigned(issuer, path.get(path.size() - 1))) {
-      return false;
+  /**
+   * Tries each issuer of the last certificate of the path. It goes on after a success, since Go may
+   * try them in another order, and reach its limit first.
+   */
+  private void extend() {
+    ParsedCertificate last = path.get(path.size() - 1);
+    for (X509Certificate ca : trusted) {
+      if (ca.getSubjectX500Principal().equals(last.x509.getIssuerX500Principal())) {
+        try {
+          tryIssuer(parse(ca), last, true);
+        } catch (CertificateException e) {
+          remember(e);
+        }
+      }
+    }
+    for (ParsedCertificate ca : intermediates) {
+      tryIssuer(ca, last, false);
+    }
+  }
+
+  private void tryIssuer(ParsedCertificate issuer, ParsedCertificate last, boolean isTrusted) {
+    if (!last.isIssuedBy(issuer)
+        || ++candidates > MAX_CANDIDATES
+        || path.stream().anyMatch(issuer::hasIdentityOf)) {
+      return;
+    }
+    if (!Algorithms.hasAcceptedSignature(last)) {
+      remember(last.refuse("is signed with " + last.x509.getSigAlgName() + "; use SHA-256"));
+      return;
+    }
+    // Once a path is found, the others only have to be counted.
+    if (!found && !Algorithms.hasSigned(issuer.x509, last.x509)) {
+      return;
     }
     path.add(issuer);
-    try {
-      checkUsable(issuer);
-      checkIssuer(issuer, isTrusted);
-      if (!isTrusted) {
-        return extend();
-      }
+    if (isTrusted) {
       checkPath();
-      return true;
-    } catch (CertificateException e) {
-      refusal = refusal == null ? e : refusal;
-      return false;
-    } finally {
-      path.remove(path.size() - 1);
+    } else {
+      extend();
     }
+    path.remove(path.size() - 1);
   }
 
-  private boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
-    if (!issuer.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())
-        || ++signatures > MAX_SIGNATURES) {
-      return false;
-    }
+  /** Checks a path of valid signatures that ends at a trusted certificate. */
+  private void checkPath() {
     try {
-      certificate.verify(issuer.getPublicKey());
-      return true;
-    } catch (GeneralSecurityException e) {
-      return false;
+      for (int i = 1; i < path.size(); i++) {
+        checkUsable(path.get(i));
+        checkIssuer(path.get(i), path.subList(0, i));
+      }
+      if (!Policies.areValid(path)) {
+        throw path.get(0).refuse("does not meet the policy constraints of its chain");
+      }
+      found = true;
+    } catch (CertificateException e) {
+      remember(e);
     }
   }
 
   /** Checks what applies to each certificate of a path. */
-  private void checkUsable(X509Certificate certificate) throws CertificateException {
-    String invalid = CertifiedKey.invalidity(certificate, now);
+  private void checkUsable(ParsedCertificate certificate) throws CertificateException {
+    String invalid = CertifiedKey.invalidity(certificate.x509, now);
     if (invalid != null) {
-      throw refuse(certificate, invalid);
+      throw certificate.refuse(invalid);
     }
-    if (certificate.getExtensionValue(Extension.extendedKeyUsage.getId()) == null) {
+    String unhandled = certificate.extensions.unhandled;
+    if (unhandled != null) {
+      throw certificate.refuse("has a critical extension that is not supported: " + unhandled);
+    }
+    Set<String> purposes = certificate.extensions.purposes;
+    if (!purposes.isEmpty()
+        && !purposes.contains(role.purpose)
+        && !purposes.contains(KeyPurposeId.anyExtendedKeyUsage.getId())) {
+      throw certificate.refuse("lacks the extended key usage " + role.purposeName);
+    }
+  }
+
+  private void checkIssuer(ParsedCertificate issuer, List<ParsedCertificate> below)
+      throws CertificateException {
+    CertificateExtensions limits = issuer.extensions;
+    boolean isOldRoot = below.size() == path.size() - 1 && issuer.predatesExtensions();
+    if (!(limits.isCa || isOldRoot) || !limits.maySignCertificates) {
+      throw issuer.refuse("is not that of a CA");
+    }
+    if (below.size() - 1 > limits.maxIntermediates) {
+      throw issuer.refuse("allows fewer intermediate CAs");
+    }
+    NameConstraints constraints = limits.constraints;
+    if (constraints == null) {
       return;
     }
-    List<String> purposes = certificate.getExtendedKeyUsage();
-    if (purposes == null
-        || !(purposes.contains(role.purpose)
-            || purposes.contains(KeyPurposeId.anyExtendedKeyUsage.getId()))) {
-      throw refuse(certificate, "lacks the extended key usage " + role.purposeName);
-    }
-  }
-
-  /** Checks the last certificate of the path. */
-  private void checkIssuer(X509Certificate issuer, boolean isTrusted) throws CertificateException {
-    if (isTrusted && issuer.getVersion() < 3) {
-      return; // it has no extensions that could say so
-    }
-    boolean[] usage = issuer.getKeyUsage();
-    if (issuer.getBasicConstraints() < 0 || (usage != null && !usage[KEY_CERT_SIGN])) {
-      throw refuse(issuer, "is not that of a CA");
-    }
-    if (path.size() - 2 > issuer.getBasicConstraints()) {
-      throw refuse(issuer, "allows fewer intermediate CAs");
-    }
-  }
-
-  /** Checks a path that ends at a trusted certificate. */
-  private void checkPath() throws CertificateException {
-    boolean covered = !byCommonName;
-    for (int i = 0; i < path.size(); i++) {
-      X509Certificate certificate = path.get(i);
-      covered &= hasCommonKey(certificate) && hasCommonExtensions(certificate);
-      if (i > 0) {
-        covered &= hasCommonSignature(path.get(i - 1), certificate);
-        covered &= NameConstraints.check(certificate, path.subList(0, i));
+    for (ParsedCertificate certificate : below) {
+      try {
+        String name = constraints.violation(certificate.extensions.names);
+        if (name != null) {
+          throw issuer.refuse("must not issue for " + name);
+        }
+      } catch (IllegalArgumentException e) {
+        throw certificate.refuse("cannot meet name constraints: " + e.getMessage());
       }
     }
-    if (!covered) {
-      checkByJdk();
-    }
   }
 
-  private static boolean hasCommonKey(X509Certificate certificate) {
-    PublicKey key = certificate.getPublicKey();
-    ASN1ObjectIdentifier kind =
-        SubjectPublicKeyInfo.getInstance(key.getEncoded()).getAlgorithm().getAlgorithm();
-    if (key instanceof RSAPublicKey rsa) {
-      return kind.equals(PKCSObjectIdentifiers.rsaEncryption)
-          && rsa.getModulus().bitLength() >= MIN_RSA_BITS;
-    }
-    if (key instanceof ECPublicKey ec) {
-      return CURVE_BITS.contains(ec.getParams().getOrder().bitLength());
-    }
-    return kind.equals(EdECObjectIdentifiers.id_Ed25519);
-  }
-
-  private static boolean hasCommonExtensions(X509Certificate certificate) {
-    Set<String> critical = certificate.getCriticalExtensionOIDs();
-    return (critical == null || EXTENSIONS.containsAll(critical))
-        && certificate.getExtensionValue(Extension.policyConstraints.getId()) == null
-        && certificate.getExtensionValue(Extension.policyMappings.getId()) == null;
-  }
-
-  private static boolean hasCommonSignature(X509Certificate certificate, X509Certificate issuer) {
-    byte[] name = certificate.getIssuerX500Principal().getEncoded();
-    return Arrays.equals(name, issuer.getSubjectX500Principal().getEncoded())
-        && (SIGNATURES.contains(certificate.getSigAlgOID()) || hasCommonPss(certificate));
-  }
-
-  private static boolean hasCommonPss(X509Certificate certificate) {
-    if (!certificate.getSigAlgOID().equals(PKCSObjectIdentifiers.id_RSASSA_PSS.getId())) {
-      return false;
-    }
-    try {
-      AlgorithmParameters encoded = AlgorithmParameters.getInstance("RSASSA-PSS");
-      encoded.init(certificate.getSigAlgParams());
-      PSSParameterSpec pss = encoded.getParameterSpec(PSSParameterSpec.class);
-      return SALT_BYTES.getOrDefault(pss.getDigestAlgorithm(), -1) == pss.getSaltLength()
-          && pss.getMGFParameters() instanceof MGF1ParameterSpec mask
-          && mask.getDigestAlgorithm().equals(pss.getDigestAlgorithm());
-    } catch (GeneralSecurityException | IOException e) {
-      return false;
-    }
-  }
-
-  private void checkByJdk() throws CertificateException {
-    X509TrustManager jdk;
-    try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      store.setCertificateEntry("ca", path.get(path.size() - 1));
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(store);
-      jdk = (X509TrustManager) factory.getTrustManagers()[0];
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("a key store in memory", e);
-    }
-    X509Certificate[] chain = path.toArray(X509Certificate[]::new);
-    String keyExchange = "UNKNOWN"; // the JDK's name for those of TLS 1.3, which all sign
-    if (role == Role.CLIENT) {
-      jdk.checkClientTrusted(chain, keyExchange);
-    } else {
-      jdk.checkServerTrusted(chain, keyExchange);
-    }
+  private void remember(CertificateException reason) {
+    refusal = refusal == null ? reason : refusal;
   }
 
   /** Returns the refusal of a certificate, whose names are the text of a stranger. */
   static CertificateException refuse(X509Certificate certificate, String rule) {
     String text = "certificate \"" + certificate.getSubjectX500Principal() + "\" " + rule;
     return new CertificateException(text.replaceAll("\\p{Cc}+", " "));
-  }
-
-  private static List<String> ids(ASN1ObjectIdentifier... identifiers) {
-    return Arrays.stream(identifiers).map(ASN1ObjectIdentifier::getId).toList();
   }
 }

@@ -1,128 +1,188 @@
 package io.mooring.net.tls;
 
-import java.io.IOException;
-import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
+import static io.mooring.net.tls.Der.require;
+
+import io.mooring.net.tls.NameSyntax.Mailbox;
+import io.netty.util.NetUtil;
+import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
-import java.util.stream.Stream;
-import org.bouncycastle.asn1.ASN1OctetString;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralSubtree;
-import org.bouncycastle.asn1.x509.NameConstraintValidatorException;
-import org.bouncycastle.asn1.x509.PKIXNameConstraintValidator;
-import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** The names for which a CA may issue. As in Go, they apply to alternative names alone. */
+/**
+ * The names for which a CA may issue. As in Go, they apply to alternative names alone, and a domain
+ * includes its subdomains, also in URIs and addresses of e-mail.
+ */
 final class NameConstraints {
 
-  private static final List<Integer> KINDS =
-      List.of(
-          GeneralName.dNSName,
-          GeneralName.iPAddress,
-          GeneralName.rfc822Name,
-          GeneralName.uniformResourceIdentifier);
+  /** The first 12 bytes of an IPv4 address in the form of IPv6. */
+  private static final byte[] MAPPED = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
-  private final List<GeneralSubtree> permitted;
-  private final List<GeneralSubtree> excluded;
+  private final Subtrees permitted;
+  private final Subtrees excluded;
 
-  private NameConstraints(byte[] extension) throws IOException {
-    org.bouncycastle.asn1.x509.NameConstraints parsed =
-        org.bouncycastle.asn1.x509.NameConstraints.getInstance(
-            JcaX509ExtensionUtils.parseExtensionValue(extension));
-    permitted = list(parsed.getPermittedSubtrees());
-    excluded = list(parsed.getExcludedSubtrees());
+  /** Domains are in lower case. One with a leading dot stands for its subdomains alone. */
+  private static final class Subtrees {
+    final List<String> domains;
+    final List<String> uriDomains;
+    final List<String> mailDomains;
+    final List<Mailbox> mailboxes;
+    final List<Network> networks;
+    final boolean hasOtherKinds;
+
+    Subtrees(@Nullable Der list) {
+      AlternativeNames bases = new AlternativeNames();
+      boolean known = true;
+      while (list != null && list.hasNext()) {
+        known &= bases.add(list.next(Der.SEQUENCE).next());
+      }
+      hasOtherKinds = !known;
+      for (String domain : bases.uris) {
+        require(
+            NetUtil.createByteArrayFromIpAddressString(domain) == null,
+            "a constraint on URIs is an IP address");
+      }
+      domains = bases.domains.stream().map(Subtrees::domain).toList();
+      uriDomains = bases.uris.stream().map(Subtrees::domain).toList();
+      mailDomains =
+          bases.mailboxes.stream().filter(it -> !it.contains("@")).map(Subtrees::domain).toList();
+      mailboxes =
+          bases.mailboxes.stream().filter(it -> it.contains("@")).map(NameSyntax::mailbox).toList();
+      networks = bases.addresses.stream().map(Network::new).toList();
+    }
+
+    private static String domain(String base) {
+      return base.length() > 1 && base.startsWith(".")
+          ? "." + NameSyntax.domain(base.substring(1))
+          : NameSyntax.domain(base);
+    }
   }
 
-  private static List<GeneralSubtree> list(GeneralSubtree @Nullable [] subtrees) {
-    return subtrees == null ? List.of() : Arrays.asList(subtrees);
+  private static final class Network {
+    final byte[] base;
+    final BigInteger mask;
+
+    /** Takes an address followed by its mask. */
+    Network(byte[] encoded) {
+      require(encoded.length == 8 || encoded.length == 32, "a network has the wrong length");
+      base = Arrays.copyOf(encoded, encoded.length / 2);
+      mask = new BigInteger(1, Arrays.copyOfRange(encoded, base.length, encoded.length));
+      require(
+          mask.signum() == 0 || mask.bitCount() + mask.getLowestSetBit() == base.length * Byte.SIZE,
+          "a network's mask has gaps");
+    }
+
+    boolean contains(byte[] address) {
+      return address.length == base.length
+          && new BigInteger(1, address).xor(new BigInteger(1, base)).and(mask).signum() == 0;
+    }
   }
 
   /**
-   * Checks the certificates below a CA.
+   * Reads the value of the extension.
    *
-   * @return false if the CA has critical constraints of other kinds, which are not checked here
-   * @throws CertificateException if a certificate has a name for which the CA must not issue
+   * @throws IllegalArgumentException if it is malformed
    */
-  static boolean check(X509Certificate ca, List<X509Certificate> below)
-      throws CertificateException {
-    String id = Extension.nameConstraints.getId();
-    byte[] extension = ca.getExtensionValue(id);
-    if (extension == null) {
-      return true;
-    }
-    try {
-      NameConstraints constraints = new NameConstraints(extension);
-      for (X509Certificate certificate : below) {
-        for (GeneralName name : SubjectNames.alternativeNames(certificate)) {
-          if (KINDS.contains(name.getTagNo()) && !constraints.allow(name)) {
-            throw ChainVerifier.refuse(ca, "must not issue for " + SubjectNames.text(name));
-          }
-        }
+  NameConstraints(Der extension) {
+    Der lists = extension.next(Der.SEQUENCE);
+    Der permits = lists.optional(Der.CONSTRUCTED);
+    Der excludes = lists.optional(Der.CONSTRUCTED + 1);
+    require(!lists.hasNext() && !extension.hasNext(), "something follows the constraints");
+    require(
+        (permits != null && permits.hasNext()) || (excludes != null && excludes.hasNext()),
+        "it has no constraint");
+    permitted = new Subtrees(permits);
+    excluded = new Subtrees(excludes);
+  }
+
+  /** Whether there are constraints that are not checked, such as those on the subject. */
+  boolean hasOtherKinds() {
+    return permitted.hasOtherKinds || excluded.hasOtherKinds;
+  }
+
+  /**
+   * Returns a name for which the CA must not issue; null if it may for all.
+   *
+   * @throws IllegalArgumentException if a name is malformed, whichever kinds are constrained
+   */
+  @Nullable String violation(AlternativeNames names) {
+    for (String name : names.domains) {
+      if (!allows(permitted.domains, excluded.domains, NameSyntax.domain(name))) {
+        return name;
       }
-      return !ca.getCriticalExtensionOIDs().contains(id)
-          || Stream.concat(constraints.permitted.stream(), constraints.excluded.stream())
-              .allMatch(subtree -> KINDS.contains(subtree.getBase().getTagNo()));
-    } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-      throw ChainVerifier.refuse(ca, "has malformed name constraints");
     }
+    for (String uri : names.uris) {
+      if (!allows(permitted.uriDomains, excluded.uriDomains, NameSyntax.domainOfUri(uri))) {
+        return uri;
+      }
+    }
+    for (String address : names.mailboxes) {
+      if (!allows(NameSyntax.mailbox(address))) {
+        return address;
+      }
+    }
+    for (byte[] address : names.addresses) {
+      if (!allows(address)) {
+        return NetUtil.bytesToIpAddress(address);
+      }
+    }
+    return null;
   }
 
-  private boolean allow(GeneralName name) {
-    List<GeneralSubtree> allowed = ofKind(permitted, name);
-    return (allowed.isEmpty() || allowed.stream().anyMatch(tree -> contains(tree, name)))
-        && ofKind(excluded, name).stream()
-            .noneMatch(tree -> contains(tree, name) || isCoveredByWildcard(tree, name));
+  private static boolean allows(List<String> permitted, List<String> excluded, String domain) {
+    return (permitted.isEmpty() || any(permitted, NameConstraints::contains, domain))
+        && !any(excluded, NameConstraints::overlaps, domain);
   }
 
-  private static List<GeneralSubtree> ofKind(List<GeneralSubtree> trees, GeneralName name) {
-    return trees.stream().filter(tree -> tree.getBase().getTagNo() == name.getTagNo()).toList();
+  private boolean allows(Mailbox mailbox) {
+    return ((permitted.mailboxes.isEmpty() && permitted.mailDomains.isEmpty())
+            || permitted.mailboxes.contains(mailbox)
+            || any(permitted.mailDomains, NameConstraints::contains, mailbox.domain()))
+        && !excluded.mailboxes.contains(mailbox)
+        && !any(excluded.mailDomains, NameConstraints::overlaps, mailbox.domain());
   }
 
-  private static boolean contains(GeneralSubtree tree, GeneralName name) {
-    if (name.getTagNo() == GeneralName.dNSName) {
-      String domain = lowerCase(tree.getBase());
-      String host = lowerCase(name);
-      return domain.isEmpty()
-          || host.equals(domain)
-          || host.endsWith(domain.startsWith(".") ? domain : "." + domain);
+  private boolean allows(byte[] address) {
+    if (isMapped(address)) {
+      // It serves the IPv4 address, and so would evade the constraints on that.
+      return permitted.networks.isEmpty() && excluded.networks.isEmpty();
     }
-    if (name.getTagNo() == GeneralName.iPAddress) {
-      return isInNetwork(octets(name), octets(tree.getBase()));
-    }
-    PKIXNameConstraintValidator validator = new PKIXNameConstraintValidator();
-    validator.intersectPermittedSubtree(tree);
-    try {
-      validator.checkPermitted(name);
-      return true;
-    } catch (NameConstraintValidatorException outside) {
-      return false;
-    }
+    return (permitted.networks.isEmpty() || any(permitted.networks, this::permits, address))
+        && !any(excluded.networks, Network::contains, address);
+  }
+
+  /** Go searches by the base, so it finds an address below a base only in the lowest network. */
+  private boolean permits(Network network, byte[] address) {
+    return network.contains(address)
+        && !isMapped(network.base)
+        && (Arrays.compareUnsigned(network.base, address) <= 0
+            || permitted.networks.stream()
+                .filter(other -> other.base.length == address.length)
+                .allMatch(other -> Arrays.compareUnsigned(network.base, other.base) <= 0));
+  }
+
+  private static boolean isMapped(byte[] address) {
+    return Arrays.mismatch(address, MAPPED) == MAPPED.length;
+  }
+
+  private static boolean contains(String base, String domain) {
+    return base.isEmpty()
+        || domain.equals(base)
+        || domain.endsWith(base.startsWith(".") ? base : "." + base);
   }
 
   /** A certificate for {@code *.example.com} would also serve an excluded {@code a.example.com}. */
-  private static boolean isCoveredByWildcard(GeneralSubtree tree, GeneralName name) {
-    return name.getTagNo() == GeneralName.dNSName
-        && SubjectNames.matches(lowerCase(name), lowerCase(tree.getBase()));
+  private static boolean overlaps(String base, String domain) {
+    int dot = base.indexOf('.');
+    return contains(base, domain)
+        || (domain.startsWith("*")
+            && dot >= 0
+            && domain.contains(".")
+            && domain.substring(domain.indexOf('.')).equals(base.substring(dot)));
   }
 
-  /** The network is an address followed by its mask. */
-  private static boolean isInNetwork(byte[] address, byte[] network) {
-    boolean inside = network.length == 2 * address.length;
-    for (int i = 0; inside && i < address.length; i++) {
-      inside = ((address[i] ^ network[i]) & network[address.length + i]) == 0;
-    }
-    return inside;
-  }
-
-  private static String lowerCase(GeneralName name) {
-    return SubjectNames.text(name).toLowerCase(Locale.ROOT);
-  }
-
-  private static byte[] octets(GeneralName name) {
-    return ASN1OctetString.getInstance(name.getName()).getOctets();
+  private static <B, N> boolean any(List<B> bases, BiPredicate<B, N> matches, N name) {
+    return bases.stream().anyMatch(base -> matches.test(base, name));
   }
 }

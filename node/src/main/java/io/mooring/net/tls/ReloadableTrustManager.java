@@ -68,15 +68,8 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
       throws CertificateException {
     Trusted trusted = current;
     X509Certificate certificate = chain[0];
-    ChainVerifier verifier =
-        new ChainVerifier(trusted.authorities, List.of(chain), role, clock.get());
-    boolean forHost = host == null || SubjectNames.isFor(certificate, host);
-    if (host != null && !forHost && SubjectNames.isCommonNameFor(certificate, host)) {
-      forHost = true;
-      verifier.identifiedByCommonName();
-    }
-    verifier.verify();
-    if (!forHost) {
+    new ChainVerifier(trusted.authorities, List.of(chain), role, clock.get()).verify();
+    if (host != null && !SubjectNames.isFor(certificate, host)) {
       throw ChainVerifier.refuse(
           certificate, "is valid for " + SubjectNames.hosts(certificate) + ", not for " + host);
     }

@@ -4,21 +4,22 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import org.bouncycastle.asn1.ASN1OctetString;
+import java.util.regex.Pattern;
 import org.bouncycastle.asn1.ASN1String;
 import org.bouncycastle.asn1.x500.AttributeTypeAndValue;
 import org.bouncycastle.asn1.x500.RDN;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.util.Strings;
 import org.jspecify.annotations.Nullable;
 
 /** Reads from a certificate whom it is for. */
 public final class SubjectNames {
+
+  private static final Pattern HOST = Pattern.compile("\\w[\\w-]*+(?:\\.\\w[\\w-]*+)*+");
 
   private SubjectNames() {}
 
@@ -53,85 +54,59 @@ public final class SubjectNames {
   public static boolean isFor(X509Certificate certificate, String host) {
     byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
     InetAddress address = literal == null ? null : address(literal);
-    for (GeneralName name : alternativeNames(certificate)) {
-      boolean found =
-          address == null
-              ? name.getTagNo() == GeneralName.dNSName && matches(text(name), host)
-              : name.getTagNo() == GeneralName.iPAddress && address.equals(address(name));
-      if (found) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Returns whether a certificate without any DNS name has a host as its common name. */
-  static boolean isCommonNameFor(X509Certificate certificate, String host) {
-    String name = commonName(certificate);
-    return name != null
-        && NetUtil.createByteArrayFromIpAddressString(host) == null
-        && alternativeNames(certificate).stream()
-            .noneMatch(n -> n.getTagNo() == GeneralName.dNSName)
-        && matches(name, host);
+    AlternativeNames names = alternativeNames(certificate);
+    return address == null
+        ? names.domains.stream().anyMatch(pattern -> matches(pattern, host))
+        : names.addresses.stream().map(SubjectNames::address).anyMatch(address::equals);
   }
 
   /** Lists the hosts of a certificate for a message. */
   static String hosts(X509Certificate certificate) {
-    List<String> hosts =
-        alternativeNames(certificate).stream()
-            .filter(
-                n -> n.getTagNo() == GeneralName.dNSName || n.getTagNo() == GeneralName.iPAddress)
-            .map(SubjectNames::text)
-            .toList();
-    return hosts.isEmpty() ? "no host" : String.join(", ", hosts);
+    AlternativeNames names = alternativeNames(certificate);
+    List<String> hosts = new ArrayList<>(names.domains);
+    names.addresses.forEach(address -> hosts.add(NetUtil.bytesToIpAddress(address)));
+    return hosts.isEmpty()
+        ? "no host (only alternative names count, not the common name)"
+        : String.join(", ", hosts);
   }
 
   /**
    * Returns the alternative names. The JDK's method returns none if it dislikes one of them, such
    * as a URI without a scheme.
    */
-  static List<GeneralName> alternativeNames(X509Certificate certificate) {
+  private static AlternativeNames alternativeNames(X509Certificate certificate) {
     byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
-    if (extension == null) {
-      return List.of();
-    }
     try {
-      byte[] names = ASN1OctetString.getInstance(extension).getOctets();
-      return List.of(GeneralNames.getInstance(names).getNames());
-    } catch (IllegalArgumentException | IllegalStateException malformed) {
-      return List.of();
+      return extension == null
+          ? new AlternativeNames()
+          : AlternativeNames.parse(new Der(extension).next(Der.OCTETS));
+    } catch (IllegalArgumentException malformed) {
+      return new AlternativeNames();
     }
   }
 
-  /** Returns a name as people write it. */
-  static String text(GeneralName name) {
-    InetAddress address = name.getTagNo() == GeneralName.iPAddress ? address(name) : null;
-    return address == null ? name.getName().toString() : NetUtil.toAddressString(address);
-  }
-
-  /** Returns whether a DNS name of a certificate stands for a host. */
-  static boolean matches(String pattern, String host) {
-    String wanted = pattern.toLowerCase(Locale.ROOT);
-    String absolute = host.toLowerCase(Locale.ROOT);
-    String name = absolute.endsWith(".") ? absolute.substring(0, absolute.length() - 1) : absolute;
+  /**
+   * Returns whether a DNS name of a certificate stands for a host. An irregular one must be equal.
+   */
+  private static boolean matches(String pattern, String host) {
+    String wanted = Strings.toLowerCase(pattern);
+    String given = Strings.toLowerCase(host);
+    String name = given.endsWith(".") ? given.substring(0, given.length() - 1) : given;
+    if (!HOST.matcher(name).matches()) {
+      return !name.isEmpty() && wanted.equals(given);
+    }
     int dot = name.indexOf('.');
-    return !name.isEmpty()
-        && (wanted.equals(name)
-            || (wanted.startsWith("*.")
-                && dot > 0
-                && wanted.substring(1).equals(name.substring(dot))));
+    return wanted.equals(name)
+        || wanted.equals(given)
+        || (dot > 0 && wanted.equals("*" + name.substring(dot)));
   }
 
-  private static @Nullable InetAddress address(GeneralName name) {
-    return address(ASN1OctetString.getInstance(name.getName()).getOctets());
-  }
-
-  /** An IPv4 address is equal to its form in IPv6. Returns null for a wrong length. */
-  private static @Nullable InetAddress address(byte[] octets) {
+  /** An IPv4 address is equal to its form in IPv6. */
+  private static InetAddress address(byte[] octets) {
     try {
       return InetAddress.getByAddress(octets);
-    } catch (UnknownHostException wrongLength) {
-      return null;
+    } catch (UnknownHostException e) {
+      throw new AssertionError("an address has 4 or 16 bytes", e);
     }
   }
 }

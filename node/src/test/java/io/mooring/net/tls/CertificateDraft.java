@@ -11,14 +11,20 @@ import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.EnumMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.ASN1Encodable;
-import org.bouncycastle.asn1.ASN1EncodableVector;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERBitString;
-import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.DEROctetString;
 import org.bouncycastle.asn1.DERTaggedObject;
 import org.bouncycastle.asn1.x500.RDN;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -27,12 +33,12 @@ import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.Extensions;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x509.Time;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A certificate for tests, which may be as irregular as no library would make it. */
@@ -40,18 +46,36 @@ final class CertificateDraft {
 
   private static final BouncyCastleProvider SIGNING = new BouncyCastleProvider();
 
+  /** A key for each depth in a chain, since generating one for each certificate is slow. */
+  private static final Map<Integer, KeyPair> KEYS = new ConcurrentHashMap<>();
+
+  /** The fields of a certificate that can be replaced by any bytes. */
+  enum Field {
+    VERSION,
+    SERIAL,
+    ALGORITHM,
+    ISSUER,
+    VALIDITY,
+    SUBJECT,
+    KEY,
+    EXTENSIONS
+  }
+
   private final Map<ASN1ObjectIdentifier, Extension> extensions = new LinkedHashMap<>();
+  private final Map<Field, byte[]> replaced = new EnumMap<>(Field.class);
   private final @Nullable CertificateDraft issuer;
   private X500Name subject;
-  private KeyPair key = generate("EC");
+  private KeyPair key;
+  private @Nullable UnaryOperator<byte[]> signing;
   private @Nullable KeyPair signingKey;
   private @Nullable String signature;
   private Instant end = Instant.now().plus(Duration.ofDays(1));
-  private @Nullable String pem;
+  private byte @Nullable [] der;
 
   private CertificateDraft(String name, @Nullable CertificateDraft issuer) {
     this.subject = new X500Name("CN=" + name);
     this.issuer = issuer;
+    key = KEYS.computeIfAbsent(chain().size(), depth -> generate("EC"));
   }
 
   static CertificateDraft root(String name) {
@@ -60,7 +84,7 @@ final class CertificateDraft {
   }
 
   CertificateDraft intermediate() {
-    return new CertificateDraft("intermediate", this)
+    return new CertificateDraft("intermediate " + chain().size(), this)
         .critical(Extension.basicConstraints, new BasicConstraints(true));
   }
 
@@ -94,6 +118,17 @@ final class CertificateDraft {
     }
   }
 
+  /** Adds an extension with any bytes as its value. */
+  CertificateDraft raw(ASN1ObjectIdentifier id, boolean critical, String hex) {
+    extensions.put(id, new Extension(id, critical, HexFormat.of().parseHex(hex)));
+    return this;
+  }
+
+  CertificateDraft raw(Field field, String hex) {
+    replaced.put(field, HexFormat.of().parseHex(hex));
+    return this;
+  }
+
   /** Without any extension, the certificate has version 1. */
   CertificateDraft without(ASN1ObjectIdentifier id) {
     extensions.remove(id);
@@ -106,7 +141,21 @@ final class CertificateDraft {
   }
 
   CertificateDraft key(String algorithm) {
-    key = generate(algorithm);
+    return key(generate(algorithm));
+  }
+
+  CertificateDraft key(KeyPair pair) {
+    key = pair;
+    return this;
+  }
+
+  KeyPair key() {
+    return key;
+  }
+
+  /** Makes the signature from the signed bytes with a function. */
+  CertificateDraft signedBy(UnaryOperator<byte[]> function) {
+    signing = function;
     return this;
   }
 
@@ -131,11 +180,21 @@ final class CertificateDraft {
     return issuer == null ? this : issuer.top();
   }
 
+  /** This certificate, and all above it. */
+  List<CertificateDraft> chain() {
+    return Stream.iterate(this, Objects::nonNull, draft -> draft.issuer).toList();
+  }
+
+  /** What its owner presents: this certificate, and those between it and the top. */
+  List<CertificateDraft> presented() {
+    return chain().subList(0, Math.max(1, chain().size() - 1));
+  }
+
   /** Writes {@code NAME.key}, and {@code NAME.crt} with the chain below its top. */
   void write(Path directory, String name) throws IOException {
-    StringBuilder chain = new StringBuilder(pem());
-    for (CertificateDraft ca = issuer; ca != null && ca.issuer != null; ca = ca.issuer) {
-      chain.append(ca.pem());
+    StringBuilder chain = new StringBuilder();
+    for (CertificateDraft certificate : presented()) {
+      chain.append(certificate.pem());
     }
     Files.writeString(directory.resolve(name + ".crt"), chain);
     Files.writeString(
@@ -144,33 +203,35 @@ final class CertificateDraft {
   }
 
   String pem() throws IOException {
-    if (pem == null) {
-      pem = CertifiedKey.pem("CERTIFICATE", sign(issuer == null ? this : issuer));
+    return CertifiedKey.pem("CERTIFICATE", der());
+  }
+
+  byte[] der() throws IOException {
+    if (der == null) {
+      der = sign(issuer == null ? this : issuer);
     }
-    return pem;
+    return der.clone();
   }
 
   private byte[] sign(CertificateDraft by) throws IOException {
     ContentSigner signer = signer(signingKey == null ? by.key : signingKey);
-    ASN1EncodableVector fields = new ASN1EncodableVector();
+    Map<Field, byte[]> fields = new EnumMap<>(Field.class);
     if (!extensions.isEmpty()) {
-      fields.add(new DERTaggedObject(0, new ASN1Integer(2)));
+      Extensions all = new Extensions(extensions.values().toArray(Extension[]::new));
+      fields.put(Field.VERSION, new DERTaggedObject(0, new ASN1Integer(2)).getEncoded());
+      fields.put(Field.EXTENSIONS, new DERTaggedObject(3, all).getEncoded());
     }
-    fields.add(new ASN1Integer(BigInteger.TEN));
-    fields.add(signer.getAlgorithmIdentifier());
-    fields.add(by.subject);
-    fields.add(sequence(time(end.minus(Duration.ofDays(2))), time(end)));
-    fields.add(subject);
-    fields.add(SubjectPublicKeyInfo.getInstance(key.getPublic().getEncoded()));
-    if (!extensions.isEmpty()) {
-      fields.add(
-          new DERTaggedObject(3, new Extensions(extensions.values().toArray(Extension[]::new))));
-    }
-    DERSequence signed = new DERSequence(fields);
-    signer.getOutputStream().write(signed.getEncoded());
-    return sequence(
-            signed, signer.getAlgorithmIdentifier(), new DERBitString(signer.getSignature()))
-        .getEncoded();
+    fields.put(Field.SERIAL, new ASN1Integer(BigInteger.TEN).getEncoded());
+    fields.put(Field.ALGORITHM, signer.getAlgorithmIdentifier().getEncoded());
+    fields.put(Field.ISSUER, by.replaced.getOrDefault(Field.SUBJECT, by.subject.getEncoded()));
+    fields.put(Field.VALIDITY, sequence(time(end.minus(Duration.ofDays(2))), time(end)));
+    fields.put(Field.SUBJECT, subject.getEncoded());
+    fields.put(Field.KEY, key.getPublic().getEncoded());
+    fields.putAll(replaced);
+    byte[] signed = sequence(fields.values().toArray(byte[][]::new));
+    signer.getOutputStream().write(signed);
+    byte[] value = signing == null ? signer.getSignature() : signing.apply(signed);
+    return sequence(signed, fields.get(Field.ALGORITHM), new DERBitString(value).getEncoded());
   }
 
   private ContentSigner signer(KeyPair pair) {
@@ -189,12 +250,19 @@ final class CertificateDraft {
     }
   }
 
-  private static Time time(Instant instant) {
-    return new Time(Date.from(instant));
+  private static byte[] time(Instant instant) throws IOException {
+    return new Time(Date.from(instant)).getEncoded();
   }
 
-  private static DERSequence sequence(ASN1Encodable... parts) {
-    return new DERSequence(parts);
+  private static byte[] sequence(byte[]... parts) throws IOException {
+    return element(0x30, Arrays.concatenate(parts));
+  }
+
+  /** Puts a tag and a length before any bytes. */
+  static byte[] element(int tag, byte[] content) throws IOException {
+    byte[] element = new DEROctetString(content).getEncoded();
+    element[0] = (byte) tag;
+    return element;
   }
 
   static KeyPair generate(String algorithm) {

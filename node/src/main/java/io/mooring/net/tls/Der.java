@@ -1,0 +1,181 @@
+package io.mooring.net.tls;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One element of DER, with a cursor over the elements in it. Its methods throw {@link
+ * IllegalArgumentException} for what is malformed.
+ *
+ * <p>The parsers of the JDK and of Bouncy Castle also take BER, and the first hides an extension
+ * that it cannot read. So neither can tell what Go would see in a certificate.
+ */
+final class Der {
+
+  static final int BOOLEAN = 0x01;
+  static final int INTEGER = 0x02;
+  static final int BITS = 0x03;
+  static final int OCTETS = 0x04;
+  static final int OID = 0x06;
+  static final int SEQUENCE = 0x30;
+  static final int SET = 0x31;
+
+  /** Plus {@code n}, the tag {@code [n]} of a simple value. */
+  static final int PRIMITIVE = 0x80;
+
+  /** Plus {@code n}, the tag {@code [n]} of an element that holds others. */
+  static final int CONSTRUCTED = 0xa0;
+
+  private static final int LONG_TAG = 0x1f;
+  private static final int LONG_LENGTH = 0x80;
+  private static final int MAX_LENGTH_BYTES = 3;
+
+  private final byte[] bytes;
+  private final int tag;
+  private final int start;
+  private final int end;
+  private int position;
+
+  /** Creates a cursor over the elements of an encoding. */
+  Der(byte[] bytes) {
+    this(bytes, 0, 0, bytes.length);
+  }
+
+  private Der(byte[] bytes, int tag, int start, int end) {
+    this.bytes = bytes;
+    this.tag = tag;
+    this.start = start;
+    this.end = end;
+    position = start;
+  }
+
+  static void require(boolean condition, String otherwise) {
+    if (!condition) {
+      throw new IllegalArgumentException(otherwise);
+    }
+  }
+
+  int tag() {
+    return tag;
+  }
+
+  boolean hasNext() {
+    return position < end;
+  }
+
+  Der next() {
+    int nextTag = nextByte();
+    require((nextTag & LONG_TAG) != LONG_TAG, "a tag is too large");
+    int length = nextByte();
+    if (length >= LONG_LENGTH) {
+      int size = length - LONG_LENGTH;
+      require(size <= MAX_LENGTH_BYTES, "a length is too large");
+      length = 0;
+      for (int i = 0; i < size; i++) {
+        length = length << 8 | nextByte();
+      }
+      require(length >= LONG_LENGTH && length >> (8 * (size - 1)) != 0, "a length is not in DER");
+    }
+    require(length <= end - position, "an element is cut off");
+    position += length;
+    return new Der(bytes, nextTag, position - length, position);
+  }
+
+  Der next(int expectedTag) {
+    Der element = next();
+    require(element.tag == expectedTag, "an element has the wrong type");
+    return element;
+  }
+
+  /** Returns the next element if it has a tag, and otherwise stays before it. */
+  @Nullable Der optional(int expectedTag) {
+    return hasNext() && (bytes[position] & 0xff) == expectedTag ? next() : null;
+  }
+
+  /** Returns the remaining elements, which must all have a tag. */
+  List<Der> all(int expectedTag) {
+    List<Der> elements = new ArrayList<>();
+    while (hasNext()) {
+      elements.add(next(expectedTag));
+    }
+    return elements;
+  }
+
+  /** Reads a boolean that is left out when it is false. */
+  boolean nextFlag() {
+    Der flag = optional(BOOLEAN);
+    if (flag == null) {
+      return false;
+    }
+    int value = flag.nextByte();
+    require(!flag.hasNext() && (value == 0 || value == 0xff), "a boolean is not in DER");
+    return value != 0;
+  }
+
+  /** Reads an identifier whose numbers have at most 31 bits, as Go demands of all but policies. */
+  ASN1ObjectIdentifier nextId() {
+    ASN1ObjectIdentifier id = next(OID).asId();
+    for (String number : id.getId().split("\\.", -1)) {
+      require(new BigInteger(number).bitLength() < Integer.SIZE, "an identifier is too large");
+    }
+    return id;
+  }
+
+  byte[] content() {
+    return Arrays.copyOfRange(bytes, start, end);
+  }
+
+  ASN1ObjectIdentifier asId() {
+    return ASN1ObjectIdentifier.fromContents(content());
+  }
+
+  BigInteger asInteger() {
+    require(end > start, "a number is empty");
+    BigInteger number = new BigInteger(content());
+    require(number.toByteArray().length == end - start, "a number is not in DER");
+    return number;
+  }
+
+  long asLong() {
+    BigInteger number = asInteger();
+    require(number.bitLength() < Long.SIZE, "a number is too large");
+    return number.longValue();
+  }
+
+  /** Returns the bytes of a string of bits. The first bit is the highest. */
+  byte[] asBits() {
+    int unused = nextByte();
+    require(
+        unused < Byte.SIZE && (hasNext() ? bytes[end - 1] & ((1 << unused) - 1) : unused) == 0,
+        "a string of bits is not in DER");
+    return Arrays.copyOfRange(bytes, position, end);
+  }
+
+  /** Returns a string of bits that fills whole bytes. */
+  byte[] asBytes() {
+    require(end > start && bytes[start] == 0, "a string of bits ends within a byte");
+    return asBits();
+  }
+
+  /** Returns one character for each byte. */
+  String asLatin1() {
+    return new String(bytes, start, end - start, ISO_8859_1);
+  }
+
+  String asAscii() {
+    String text = asLatin1();
+    require(text.chars().allMatch(c -> c < 0x80), "a name is not in ASCII");
+    return text;
+  }
+
+  private int nextByte() {
+    require(hasNext(), "an element is cut off");
+    return bytes[position++] & 0xff;
+  }
+}

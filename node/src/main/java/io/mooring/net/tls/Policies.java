@@ -1,0 +1,121 @@
+package io.mooring.net.tls;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.x509.Extension;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a certificate says about policies, and the check of RFC 5280, section 6.1. A member demands
+ * no particular policy. So it needs only the lowest level of the tree of valid policies, to see
+ * whether any is left when a CA requires one.
+ */
+final class Policies {
+
+  private static final ASN1ObjectIdentifier ANY = Extension.certificatePolicies.branch("0");
+  private static final long UNLIMITED = Long.MAX_VALUE;
+
+  private final Set<ASN1ObjectIdentifier> asserted = new HashSet<>();
+
+  /** From a policy of the issuer to those that stand for it below. */
+  private final Map<ASN1ObjectIdentifier, Set<ASN1ObjectIdentifier>> mappings = new HashMap<>();
+
+  // How many further certificates may follow before each restriction applies.
+  private long requireExplicit = UNLIMITED;
+  private long inhibitMapping = UNLIMITED;
+  private long inhibitAny = UNLIMITED;
+
+  void readPolicies(Der extension) {
+    for (Der policy : extension.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
+      Der.require(asserted.add(policy.next(Der.OID).asId()), "a policy occurs twice");
+    }
+  }
+
+  void readMappings(Der extension) {
+    for (Der pair : extension.next(Der.SEQUENCE).all(Der.SEQUENCE)) {
+      mappings
+          .computeIfAbsent(pair.next(Der.OID).asId(), from -> new HashSet<>())
+          .add(pair.next(Der.OID).asId());
+    }
+  }
+
+  void readConstraints(Der extension) {
+    Der limits = extension.next(Der.SEQUENCE);
+    requireExplicit = limit(limits.optional(Der.PRIMITIVE));
+    inhibitMapping = limit(limits.optional(Der.PRIMITIVE + 1));
+  }
+
+  void readInhibitAny(Der extension) {
+    inhibitAny = limit(extension.next(Der.INTEGER));
+  }
+
+  private static long limit(@Nullable Der number) {
+    return number == null || number.asLong() < 0 ? UNLIMITED : number.asLong();
+  }
+
+  /**
+   * Returns whether a path meets its policy constraints.
+   *
+   * @param path from the leaf to the trusted certificate, whose policies do not count
+   */
+  static boolean areValid(List<ParsedCertificate> path) {
+    if (path.size() == 1) {
+      return true;
+    }
+    long requireExplicit = UNLIMITED;
+    long inhibitMapping = UNLIMITED;
+    long inhibitAny = UNLIMITED;
+    Set<ASN1ObjectIdentifier> expected = Set.of(ANY);
+    boolean allAssert = true;
+    for (int i = path.size() - 2; i > 0; i--) {
+      Policies ca = path.get(i).extensions.policies;
+      boolean selfIssued = path.get(i).isIssuedBy(path.get(i));
+      allAssert &= !ca.asserted.isEmpty();
+      if (allAssert && inhibitMapping > 0 && ca.mapsAny()) {
+        return false;
+      }
+      expected = ca.map(ca.valid(expected, inhibitAny > 0 || selfIssued), inhibitMapping > 0);
+      int step = selfIssued ? 0 : 1;
+      requireExplicit = Math.min(requireExplicit - step, ca.requireExplicit);
+      inhibitMapping = Math.min(inhibitMapping - step, ca.inhibitMapping);
+      inhibitAny = Math.min(inhibitAny - step, ca.inhibitAny);
+    }
+    Policies leaf = path.get(0).extensions.policies;
+    boolean required = requireExplicit <= 1 || leaf.requireExplicit == 0;
+    return !required || !leaf.valid(expected, inhibitAny > 0).isEmpty();
+  }
+
+  /** Returns the policies of this certificate that the CAs above it allow. */
+  private Set<ASN1ObjectIdentifier> valid(Set<ASN1ObjectIdentifier> expected, boolean anyCounts) {
+    Set<ASN1ObjectIdentifier> valid = new HashSet<>(asserted);
+    valid.remove(ANY);
+    if (!expected.contains(ANY)) {
+      valid.retainAll(expected);
+    }
+    if (anyCounts && asserted.contains(ANY)) {
+      valid.addAll(expected);
+    }
+    return valid;
+  }
+
+  /** Returns the policies that are expected of the next certificate. */
+  private Set<ASN1ObjectIdentifier> map(Set<ASN1ObjectIdentifier> valid, boolean mayMap) {
+    Set<ASN1ObjectIdentifier> expected = new HashSet<>(valid);
+    expected.removeAll(mappings.keySet());
+    mappings.forEach(
+        (from, to) -> {
+          if (mayMap && (valid.contains(from) || valid.contains(ANY))) {
+            expected.addAll(to);
+          }
+        });
+    return expected;
+  }
+
+  private boolean mapsAny() {
+    return mappings.containsKey(ANY) || mappings.values().stream().anyMatch(to -> to.contains(ANY));
+  }
+}
