@@ -152,6 +152,23 @@ class NameResolverIT {
         .hasMessageContaining("the form mooring:///service");
   }
 
+  @Test
+  @Tag("long")
+  void callsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
+    register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
+    for (int i = 0; i < 20; i++) {
+      mooring.blocking().put("history", "v");
+    }
+    awaitAnswers("a");
+
+    // After a change of the membership, a reset replaces the store by an empty one.
+    mooring.cluster().addLearner(List.of("http://127.0.0.1:" + server("no learner"))).join();
+    cluster.reset();
+    register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("b")));
+
+    awaitAnswers("a", "b");
+  }
+
   private void awaitAnswers(String... names) {
     soon().ignoreExceptions().until(this::answers, Set.of(names)::equals);
   }

@@ -44,9 +44,10 @@ import org.jspecify.annotations.Nullable;
  * Vertx.builder().withClusterManager(MooringClusterManager.create(mooring)).buildClustered();
  * }</pre>
  *
- * <p>A manager is one node, for one life of one Vert.x instance. The node holds a session: when it
+ * <p>A manager is one node, for one life of one Vert.x instance. The node holds a lease: when it
  * dies, the others see it leave after the {@linkplain Builder#nodeTtl TTL}. A node that was cut off
- * for longer has lost its locks, and joins again by itself, with its consumers.
+ * for longer has lost its locks, and joins again by itself, with its consumers. An outage of
+ * Mooring for that long costs the nodes only their locks.
  *
  * <p>The methods of {@link ClusterManager} are for Vert.x to call. They are thread-safe, and
  * failures of the store reach their promises as a {@link io.mooring.client.MooringException}.
@@ -101,16 +102,17 @@ public final class MooringClusterManager implements ClusterManager {
       throw new IllegalStateException("a cluster manager serves one Vert.x instance: make another");
     }
     MooringClient client = clients.get();
-    Presence presence = new Presence(client, nodeTtl, loop);
+    SharedLocks locks = new SharedLocks(client, keys, nodeTtl, loop);
+    Presence presence = new Presence(client, nodeTtl, loop, locks);
     node =
         new Node(
             vertx,
             client,
             presence,
-            new ClusterView(client, keys, loop, membership, registrationListener, presence),
+            new ClusterView(client, keys, nodeId, loop, membership, registrationListener, presence),
             new Updater(client, loop),
             new ExpiryLeases(client),
-            new SharedLocks(client, keys));
+            locks);
   }
 
   @Override
@@ -228,13 +230,7 @@ public final class MooringClusterManager implements ClusterManager {
 
   @Override
   public void getLockWithTimeout(String name, long timeoutMs, Completable<Lock> promise) {
-    onLoop(
-        () ->
-            node()
-                .presence()
-                .session()
-                .thenCompose(open -> node().locks().acquire(open, name, timeoutMs)),
-        promise);
+    onLoop(() -> node().locks().acquire(name, timeoutMs), promise);
   }
 
   private void setRegistration(

@@ -19,6 +19,7 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.common.ServiceName;
 import io.vertx.grpc.server.GrpcServer;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -68,6 +70,21 @@ class AddressResolverIT {
     http = vertx.httpClientBuilder().withAddressResolver(resolver).build();
     assertThat(answers(2)).containsExactly("b");
     cluster.member(0).resume();
+  }
+
+  @Test
+  @Tag("long")
+  void requestsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
+    register(ServiceInstance.builder("pay", httpServer("a")));
+    for (int i = 0; i < 20; i++) {
+      mooring.blocking().put("history", "v");
+    }
+    assertThat(answers(2)).containsExactly("a");
+
+    Nodes.replaceStore(cluster, mooring);
+    register(ServiceInstance.builder("pay", httpServer("b")));
+
+    soon().ignoreExceptions().until(() -> answers(4), Set.of("a", "b")::equals);
   }
 
   @Test

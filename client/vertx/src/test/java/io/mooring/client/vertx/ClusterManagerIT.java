@@ -1,23 +1,27 @@
 package io.mooring.client.vertx;
 
+import static io.mooring.client.vertx.Nodes.connect;
+import static io.mooring.client.vertx.Nodes.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
+import io.mooring.client.Put;
+import io.mooring.client.Session;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.eventbus.MessageConsumer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Counter;
 import io.vertx.core.shareddata.Lock;
 import io.vertx.core.spi.cluster.ClusterManager;
+import java.io.IOException;
 import java.io.ObjectInputFilter;
 import java.net.URI;
 import java.time.Duration;
@@ -27,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,7 +44,7 @@ class ClusterManagerIT {
   private static MooringCluster cluster;
   private static MooringClient mooring;
 
-  private final List<Vertx> started = new ArrayList<>();
+  private final Nodes nodes = new Nodes();
 
   @BeforeAll
   static void start() {
@@ -57,8 +60,7 @@ class ClusterManagerIT {
 
   @AfterEach
   void closeNodes() {
-    started.forEach(vertx -> vertx.close().await());
-    started.clear();
+    nodes.close();
     mooring.blocking().execute(Delete.prefix("/vertx/"));
   }
 
@@ -66,8 +68,8 @@ class ClusterManagerIT {
   void nodesExchangeMessagesAndLeaveNothingBehind() {
     ClusterManager manager = MooringClusterManager.create(mooring);
     Vertx vertx = Vertx.builder().withClusterManager(manager).buildClustered().await();
-    started.add(vertx);
-    Vertx other = node(MooringClusterManager.create(mooring));
+    nodes.add(vertx);
+    Vertx other = nodes.start(MooringClusterManager.create(mooring));
     String address = "a/b %2F\u00e9";
     other.eventBus().consumer(address, message -> message.reply("pong")).completion().await();
     other.sharedData().getLock("held").await();
@@ -90,9 +92,9 @@ class ClusterManagerIT {
             .prefix("/vertx/shop/")
             .nodeTtl(Duration.ofMinutes(1))
             .build(mooring);
-    Vertx expiring = node(manager);
+    Vertx expiring = nodes.start(manager);
     Vertx lasting =
-        node(
+        nodes.start(
             MooringClusterManager.builder()
                 .prefix("/vertx/shop/")
                 .nodeTtl(Duration.ofDays(1))
@@ -110,6 +112,76 @@ class ClusterManagerIT {
     lost.release();
     assertThatThrownBy(() -> expiring.sharedData().getLockWithTimeout("lock", 0).await())
         .hasMessage("Timed out waiting to get lock lock");
+  }
+
+  @Test
+  @Tag("long")
+  void anOutageLongerThanTheTtlCostsNoNodeItsKeys() {
+    try (MooringCluster store = MooringCluster.start();
+        MooringClient client = connect(store);
+        Nodes own = new Nodes()) {
+      Duration ttl = Duration.ofSeconds(5);
+      Vertx vertx = own.start(MooringClusterManager.builder().nodeTtl(ttl).build(client));
+      vertx.eventBus().consumer("echo", message -> message.reply("here")).completion().await();
+      vertx.sharedData().getLock("before").await();
+      Get live = Get.prefix("/vertx/live/");
+      List<KeyValue> before = client.blocking().execute(live).keyValues();
+      Session timer = client.openSession(ttl.plusSeconds(2)).join();
+
+      store.member(0).kill();
+      timer.ended().join();
+      store.member(0).restart();
+
+      // A lease that nobody renews shows when another TTL has passed.
+      long unrenewed = client.leases().grant(ttl.plusSeconds(1)).join().id();
+      soon().until(() -> client.leases().get(unrenewed).join().isEmpty());
+      assertThat(client.blocking().execute(live).keyValues()).isEqualTo(before);
+      assertThat(vertx.eventBus().request("echo", "").await().body()).isEqualTo("here");
+      vertx.sharedData().getLock("after").await();
+    }
+  }
+
+  /** As after the restore of a backup that is older than the consumer's leaving. */
+  @Test
+  void aNodeDeletesAConsumerThatItNoLongerHas() {
+    Vertx vertx = nodes.start(MooringClusterManager.create(mooring));
+    MessageConsumer<Object> consumer = vertx.eventBus().consumer("gone", message -> {});
+    consumer.completion().await();
+    KeyValue old = stored("/vertx/live/consumers/").get(0);
+    consumer.unregister().await();
+
+    mooring.blocking().execute(Put.of(old.key(), old.value()).withLease(old.lease()));
+
+    soon().until(() -> stored("/vertx/live/consumers/").isEmpty());
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeFollowsAStoreWhoseRevisionHasGoneBack() throws IOException {
+    try (MooringCluster store = MooringCluster.start();
+        MooringClient client = connect(store);
+        Nodes own = new Nodes()) {
+      for (int i = 0; i < 100; i++) {
+        client.blocking().put("history", "v");
+      }
+      Vertx vertx = own.start(MooringClusterManager.create(client));
+      Vertx other = own.start(MooringClusterManager.create(client));
+      vertx.eventBus().consumer("echo", message -> message.reply("here")).completion().await();
+      vertx.sharedData().getLock("lock").await();
+
+      Nodes.replaceStore(store, client);
+
+      soon().until(() -> client.blocking().execute(Get.prefix("/vertx/live/")).count() == 3);
+      // A node that waited for a revision of the old history would need 10 s for each.
+      Future<Void> registered = Future.succeededFuture();
+      for (int i = 0; i < 10; i++) {
+        registered =
+            registered.compose(x -> vertx.eventBus().consumer("new", m -> {}).completion());
+      }
+      soon().until(registered::succeeded);
+      assertThat(other.eventBus().request("echo", "").await().body()).isEqualTo("here");
+      vertx.sharedData().getLock("lock").await();
+    }
   }
 
   @Test
@@ -153,9 +225,9 @@ class ClusterManagerIT {
     assertThatThrownBy(() -> map.get("foreign").await())
         .hasMessageContaining("no cluster manager wrote it");
     assertThatThrownBy(() -> map.put("k", "v", 0).await()).hasMessageContaining("at least 1 ms");
+    Vertx vertx = nodes.start(MooringClusterManager.create(mooring));
     assertThatThrownBy(
-            () ->
-                started.get(0).eventBus().consumer("a".repeat(9000), m -> {}).completion().await())
+            () -> vertx.eventBus().consumer("a".repeat(9000), m -> {}).completion().await())
         .hasMessageContaining("the address is too long");
   }
 
@@ -167,7 +239,7 @@ class ClusterManagerIT {
                 .endpoints(guarded.clientUrls().get(0).toString())
                 .user("app", "secret")
                 .build()) {
-      assertThatThrownBy(() -> node(MooringClusterManager.create(client)))
+      assertThatThrownBy(() -> nodes.start(MooringClusterManager.create(client)))
           .hasMessageContaining("permission denied");
     }
   }
@@ -181,7 +253,7 @@ class ClusterManagerIT {
       List<Counter> counters = new ArrayList<>();
       for (MooringClient client : List.of(first, second)) {
         counters.add(
-            node(MooringClusterManager.create(client)).sharedData().getCounter("n").await());
+            nodes.start(MooringClusterManager.create(client)).sharedData().getCounter("n").await());
       }
       List<Long> seen = new CopyOnWriteArrayList<>();
       List<Runnable> faults =
@@ -203,33 +275,14 @@ class ClusterManagerIT {
   }
 
   private AsyncMap<Object, Object> map(MooringClusterManager.Builder builder) {
-    return node(builder.nodeTtl(Duration.ofDays(1)).build(mooring))
+    return nodes
+        .start(builder.nodeTtl(Duration.ofDays(1)).build(mooring))
         .sharedData()
         .getClusterWideMap("map")
         .await();
   }
 
-  private Vertx node(ClusterManager manager) {
-    VertxOptions options = new VertxOptions().setEventLoopPoolSize(1);
-    options.getEventBusOptions().setHost("127.0.0.1");
-    Vertx vertx =
-        Vertx.builder().with(options).withClusterManager(manager).buildClustered().await();
-    started.add(vertx);
-    return vertx;
-  }
-
   private static List<KeyValue> stored(String prefix) {
     return mooring.blocking().execute(Get.prefix(prefix)).keyValues();
-  }
-
-  private static MooringClient connect(MooringCluster to) {
-    return MooringClient.builder()
-        .endpoints(to.clientUrls().stream().map(URI::toString).toList())
-        .timeout(Duration.ofMinutes(1))
-        .build();
-  }
-
-  private static ConditionFactory soon() {
-    return await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10));
   }
 }

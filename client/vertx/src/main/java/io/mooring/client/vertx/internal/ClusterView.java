@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ public final class ClusterView {
 
   private final MooringClient client;
   private final Keys keys;
+  private final String nodeId;
   private final Loop loop;
   private final Membership membership;
   private final RegistrationListener listener;
@@ -53,8 +55,8 @@ public final class ClusterView {
   private final Map<String, KeyValue> nodes = new HashMap<>();
   private final Map<String, Set<RegistrationInfo>> consumers = new HashMap<>();
 
-  /** The number of unanswered lookups of each address. */
-  private final Map<String, Integer> lookups = new HashMap<>();
+  /** The addresses of which Vert.x holds a list of consumers. It forgets an empty one. */
+  private final Set<String> followed = new HashSet<>();
 
   private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
   private @Nullable Watcher watcher;
@@ -64,12 +66,14 @@ public final class ClusterView {
   public ClusterView(
       MooringClient client,
       Keys keys,
+      String nodeId,
       Loop loop,
       Membership membership,
       RegistrationListener listener,
       Presence presence) {
     this.client = client;
     this.keys = keys;
+    this.nodeId = nodeId;
     this.loop = loop;
     this.membership = membership;
     this.listener = listener;
@@ -128,11 +132,13 @@ public final class ClusterView {
 
   /** Answers with all consumers whose registration had completed, on any node, before the call. */
   public void lookUp(String address, Completable<List<RegistrationInfo>> promise) {
-    lookups.merge(address, 1, Integer::sum);
     Runnable answer =
         () -> {
-          lookups.computeIfPresent(address, (unused, count) -> count == 1 ? null : count - 1);
-          promise.succeed(consumersOf(address));
+          List<RegistrationInfo> all = consumersOf(address);
+          if (!all.isEmpty() && listener.wantsUpdatesFor(address)) {
+            followed.add(address);
+          }
+          promise.succeed(all);
         };
     Get newest = Get.prefix(keys.consumers(address)).keysOnly().descending(Get.Sort.MOD_REVISION);
     Futures.relay(
@@ -174,6 +180,7 @@ public final class ClusterView {
     if (closed) {
       return;
     }
+    boolean restored = isOfAnotherHistory(update);
     Set<String> changed = new LinkedHashSet<>();
     List<WatchEvent> events = new ArrayList<>(update.events());
     if (update.isListing()) {
@@ -182,24 +189,37 @@ public final class ClusterView {
     for (WatchEvent event : events) {
       String key = event.key().toString();
       boolean present = event.type() == WatchEvent.Type.PUT;
+      String owner = null;
       if (key.startsWith(keys.nodes())) {
-        setNode(key.substring(keys.nodes().length()), present ? event.keyValue() : null, event);
+        owner = key.substring(keys.nodes().length());
+        setNode(owner, present ? event.keyValue() : null, event);
       } else if (key.startsWith(keys.consumers())) {
         try {
           Keys.Consumer consumer = keys.parseConsumer(key);
           setConsumer(consumer.address(), consumer.info(), present);
           changed.add(consumer.address());
+          owner = consumer.info().nodeId();
         } catch (IllegalArgumentException e) {
           LOG.log(Level.WARNING, "skipping a key that names no consumer, at " + event.revision());
         }
       }
-      if (!present) {
-        presence.restore(key);
+      if (nodeId.equals(owner)) {
+        presence.onStored(key, present ? event.keyValue().value() : null);
       }
     }
     revision = update.revision();
     changed.forEach(this::announce);
-    release(revision);
+    release(restored ? Long.MAX_VALUE : revision);
+    if (restored) {
+      presence.rejoin("the store has another history");
+    }
+  }
+
+  /** Within one history, a listing reports only what has changed after the view's revision. */
+  private boolean isOfAnotherHistory(WatchUpdate update) {
+    return update.isListing()
+        && (update.revision() < revision
+            || update.events().stream().anyMatch(event -> event.revision() <= revision));
   }
 
   private void setNode(String id, @Nullable KeyValue stored, WatchEvent event) {
@@ -237,11 +257,21 @@ public final class ClusterView {
     return List.copyOf(consumers.getOrDefault(address, Set.of()));
   }
 
+  /**
+   * Vert.x wants updates for an address from before it calls {@link #lookUp}, but must get none
+   * until the answer. An empty one would make it drop the messages that wait for the answer, and
+   * another would replace the answer, which is newer. Only a listener that wants updates for every
+   * address, even for one that nobody uses, gets them without a lookup.
+   */
   private void announce(String address) {
-    // The answer to a lookup will be newer. Besides, an empty list would make Vert.x forget the
-    // messages that wait for that answer.
-    if (!lookups.containsKey(address) && listener.wantsUpdatesFor(address)) {
-      listener.registrationsUpdated(new RegistrationUpdateEvent(address, consumersOf(address)));
+    if (followed.contains(address) || listener.wantsUpdatesFor(keys.node(nodeId))) {
+      List<RegistrationInfo> all = consumersOf(address);
+      if (all.isEmpty()) {
+        followed.remove(address);
+      }
+      if (listener.wantsUpdatesFor(address)) {
+        listener.registrationsUpdated(new RegistrationUpdateEvent(address, all));
+      }
     }
   }
 

@@ -4,11 +4,11 @@ import static io.mooring.client.vertx.internal.Loop.LOG;
 
 import io.mooring.client.Bytes;
 import io.mooring.client.Delete;
+import io.mooring.client.Lease;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Op;
 import io.mooring.client.Put;
-import io.mooring.client.Session;
 import io.mooring.client.Txn;
 import io.mooring.client.TxnResult;
 import io.vertx.core.Completable;
@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * The keys that live as long as this node: its own, and one for each of its consumers.
  *
  * <p>It knows the keys that should exist, and writes those that may differ, one transaction at a
- * time. That keeps the changes of a key in order, batches bursts, and makes the return after a lost
- * session nothing but a write of all keys. Belongs to the loop.
+ * time. That keeps the changes of a key in order, batches bursts, and makes the return after an
+ * expired lease nothing but a write of all keys. Belongs to the loop.
  */
 public final class Presence {
   /** A batch stays below a server's default limits of 128 operations and 1.5 MiB. */
@@ -38,23 +39,24 @@ public final class Presence {
   private static final int MAX_KEY_CHARS = 8192;
 
   private final MooringClient client;
-  private final Duration ttl;
   private final Loop loop;
+  private final NodeLease lease;
+  private final SharedLocks locks;
 
   /** In order of creation, so that the node's key is always written before its consumers. */
   private final Map<String, Bytes> wanted = new LinkedHashMap<>();
 
   private final Set<String> dirty = new LinkedHashSet<>();
   private final Map<String, List<Completable<Long>>> waiters = new LinkedHashMap<>();
-  private @Nullable CompletableFuture<Session> session;
   private long lastChange;
   private boolean writing;
   private boolean closed;
 
-  public Presence(MooringClient client, Duration ttl, Loop loop) {
+  public Presence(MooringClient client, Duration ttl, Loop loop, SharedLocks locks) {
     this.client = client;
-    this.ttl = ttl;
     this.loop = loop;
+    this.locks = locks;
+    lease = new NodeLease(client.leases(), ttl, loop, () -> rejoin("its lease is gone"));
   }
 
   /**
@@ -80,46 +82,37 @@ public final class Presence {
     }
   }
 
-  /** Writes a key again if it is this node's, since something has deleted it. */
-  public void restore(String key) {
-    if (wanted.containsKey(key)) {
+  /** Corrects a key of this node that the store has with another value, or with none. */
+  void onStored(String key, @Nullable Bytes value) {
+    if (!Objects.equals(wanted.get(key), value)) {
       dirty.add(key);
       write();
     }
   }
 
-  /** The node's session; a new one if the last has ended. */
-  public CompletableFuture<Session> session() {
-    if (closed) {
-      return CompletableFuture.failedFuture(left());
-    }
-    if (session == null || session.isCompletedExceptionally()) {
-      session = client.openSession(ttl);
-      var unused = session.thenCompose(Session::ended).thenRunAsync(this::sessionEnded, loop);
-    }
-    return session;
-  }
-
-  /** Revokes the lease, which deletes the keys and releases the node's locks. Never fails. */
-  public CompletableFuture<Void> close() {
-    closed = true;
-    failWaiters(left());
-    return session == null
-        ? CompletableFuture.completedFuture(null)
-        : session.thenCompose(Session::closeAsync).exceptionally(notOpened -> null);
-  }
-
-  private void sessionEnded() {
+  /** Gives up the locks, which others may hold by now, and writes all keys again. */
+  void rejoin(String reason) {
     if (closed) {
       return;
     }
-    LOG.log(Level.WARNING, "this node has lost its session and its locks, and joins again");
-    session = null;
-    Set<String> pending = Set.copyOf(dirty);
-    dirty.clear();
-    dirty.addAll(wanted.keySet());
-    dirty.addAll(pending);
+    LOG.log(Level.WARNING, "this node has lost its locks, and joins again: " + reason);
+    var unused = locks.releaseAll();
+    writeFirst(wanted.keySet());
     write();
+  }
+
+  /** Releases the node's locks and deletes its keys. Never fails. */
+  public CompletableFuture<Void> close() {
+    closed = true;
+    failWaiters(left());
+    return CompletableFuture.allOf(locks.close(), lease.revoke());
+  }
+
+  private void writeFirst(Set<String> keys) {
+    List<String> later = List.copyOf(dirty);
+    dirty.clear();
+    dirty.addAll(keys);
+    dirty.addAll(later);
   }
 
   private void write() {
@@ -135,24 +128,25 @@ public final class Presence {
       promises.addAll(waiters.getOrDefault(key, List.of()));
       waiters.remove(key);
     }
-    CompletableFuture<Session> used = session();
+    CompletableFuture<Lease> used = lease.get();
     Futures.relay(
-        used.thenCompose(open -> commit(batch, open.leaseId())),
+        used.thenCompose(granted -> commit(batch, granted.id())),
         loop,
-        (revision, failure) -> {
+        (commit, failure) -> {
           if (failure == null) {
-            lastChange = Math.max(lastChange, revision);
+            if (commit.changed()) {
+              lastChange = commit.revision();
+            } else if (commit.revision() < lastChange) {
+              lastChange = 0; // It belongs to the history before a restore.
+            }
             promises.forEach(promise -> promise.succeed(lastChange));
             writeNext();
             return;
           }
-          dirty.addAll(batch.keySet());
+          writeFirst(batch.keySet());
           promises.forEach(promise -> promise.fail(failure));
           failWaiters(failure);
-          if (Futures.isReason(failure, Reason.NOT_FOUND)) {
-            // The lease is gone, which its next renewal would tell only later.
-            var unused = used.thenCompose(Session::closeAsync);
-          }
+          lease.onFailure(used, failure);
           closed |= Futures.isReason(failure, Reason.CLOSED);
           if (!closed) {
             LOG.log(Level.WARNING, "cannot write this node's keys, will retry: " + failure);
@@ -167,16 +161,19 @@ public final class Presence {
     write();
   }
 
-  /** Returns the revision, or 0 if no key changed, so that no watcher will hear of it. */
-  private CompletableFuture<Long> commit(Map<String, @Nullable Bytes> batch, long lease) {
+  /** No watcher hears of a revision in which no key has changed. */
+  private record Commit(long revision, boolean changed) {}
+
+  private CompletableFuture<Commit> commit(Map<String, @Nullable Bytes> batch, long leaseId) {
     List<Op<?>> ops = new ArrayList<>();
     batch.forEach(
         (key, value) ->
             ops.add(
-                value == null ? Delete.key(key) : Put.of(Bytes.of(key), value).withLease(lease)));
+                value == null ? Delete.key(key) : Put.of(Bytes.of(key), value).withLease(leaseId)));
     return client
         .executeOnce(Txn.of(ops.toArray(Op<?>[]::new)))
-        .thenApply(done -> ops.stream().anyMatch(op -> changed(op, done)) ? done.revision() : 0);
+        .thenApply(
+            done -> new Commit(done.revision(), ops.stream().anyMatch(op -> changed(op, done))));
   }
 
   private static boolean changed(Op<?> op, TxnResult done) {
@@ -189,7 +186,7 @@ public final class Presence {
     all.forEach(promise -> promise.fail(failure));
   }
 
-  private static IllegalStateException left() {
+  static IllegalStateException left() {
     return new IllegalStateException("this node has left the cluster");
   }
 }

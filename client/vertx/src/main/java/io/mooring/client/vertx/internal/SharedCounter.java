@@ -1,7 +1,5 @@
 package io.mooring.client.vertx.internal;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.mooring.client.Bytes;
 import io.mooring.client.KeyValue;
 import io.mooring.client.Put;
@@ -26,7 +24,7 @@ public final class SharedCounter implements Counter {
 
   @Override
   public Future<Long> get() {
-    return Futures.onContext(vertx, () -> updater.read(key).thenApply(this::number));
+    return Futures.onContext(vertx, () -> updater.read(key, key).thenApply(this::number));
   }
 
   @Override
@@ -61,7 +59,7 @@ public final class SharedCounter implements Counter {
 
   private <R> Future<R> update(LongFunction<Change<R>> rule) {
     return Futures.onContext(
-        vertx, () -> updater.update(key, completedFuture(seen -> rule.apply(number(seen)))));
+        vertx, () -> updater.update(key, key, seen -> rule.apply(number(seen))));
   }
 
   private Put put(long value) {

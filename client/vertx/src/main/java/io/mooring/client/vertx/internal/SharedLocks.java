@@ -1,50 +1,126 @@
 package io.mooring.client.vertx.internal;
 
+import static io.mooring.client.vertx.internal.Loop.LOG;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.mooring.client.Hold;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Session;
 import io.vertx.core.VertxException;
 import io.vertx.core.shareddata.Lock;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
 
-/** Vert.x's locks as the client's, on the session of the node. Thread-safe. */
+/**
+ * Vert.x's locks as the client's, on a session that the first request opens. A node's requests and
+ * releases of one lock reach the store one at a time, in their order. Belongs to the loop.
+ */
 public final class SharedLocks {
-  private static final CompletableFuture<Void> RELEASED = CompletableFuture.completedFuture(null);
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   /** A handover takes round trips, so a shorter wait could miss a lock that was just released. */
   private static final long MIN_WAIT_MS = 500;
 
   private final MooringClient client;
   private final Keys keys;
+  private final Duration ttl;
+  private final Loop loop;
+
+  /** By the name of a lock: completes when all requests so far are granted or have failed. */
+  private final Map<String, CompletableFuture<?>> requests = new HashMap<>();
 
   /** Vert.x's release cannot be awaited, so this node's next request for the lock awaits it. */
-  private final ConcurrentMap<String, CompletableFuture<Void>> releases = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<?>> releases = new HashMap<>();
 
-  public SharedLocks(MooringClient client, Keys keys) {
+  private @Nullable CompletableFuture<Session> session;
+  private boolean closed;
+
+  public SharedLocks(MooringClient client, Keys keys, Duration ttl, Loop loop) {
     this.client = client;
     this.keys = keys;
+    this.ttl = ttl;
+    this.loop = loop;
   }
 
-  public CompletableFuture<Lock> acquire(Session session, String name, long timeoutMs) {
-    Duration wait = Duration.ofMillis(timeoutMs == 0 ? 0 : Math.max(timeoutMs, MIN_WAIT_MS));
+  public CompletableFuture<Lock> acquire(String name, long timeoutMs) {
+    long startNs = System.nanoTime();
+    long waitMs = Math.max(timeoutMs, MIN_WAIT_MS);
+    CompletableFuture<?> earlier = requests.getOrDefault(name, DONE);
+    CompletableFuture<Optional<Hold>> request =
+        earlier
+            .thenApply(done -> true)
+            .completeOnTimeout(false, waitMs, MILLISECONDS)
+            .thenComposeAsync(
+                inTime -> {
+                  long leftMs = waitMs - NANOSECONDS.toMillis(System.nanoTime() - startNs);
+                  return inTime
+                      ? ask(name, timeoutMs == 0 ? 0 : Math.max(leftMs, MIN_WAIT_MS))
+                      : CompletableFuture.completedFuture(Optional.empty());
+                },
+                loop);
+    track(requests, name, CompletableFuture.allOf(earlier, request).exceptionally(failed -> null));
+    return request.thenApply(
+        granted -> {
+          Hold hold =
+              granted.orElseThrow(
+                  () -> new VertxException("Timed out waiting to get lock " + name, true));
+          return () -> loop.execute(() -> track(releases, name, hold.closeAsync()));
+        });
+  }
+
+  /** Closes the session; the next request opens another. Never fails. */
+  CompletableFuture<Void> releaseAll() {
+    CompletableFuture<Session> last = session;
+    session = null;
+    return last == null ? DONE : last.thenCompose(Session::closeAsync).exceptionally(none -> null);
+  }
+
+  /** Releases all locks, and refuses further requests. Never fails. */
+  CompletableFuture<Void> close() {
+    closed = true;
+    return releaseAll();
+  }
+
+  private CompletableFuture<Optional<Hold>> ask(String name, long waitMs) {
     return releases
-        .getOrDefault(name, RELEASED)
-        .thenCompose(released -> client.lock(keys.lock(name)).withSession(session).tryAcquire(wait))
-        .thenApply(
-            granted -> {
-              Hold hold =
-                  granted.orElseThrow(
-                      () -> new VertxException("Timed out waiting to get lock " + name, true));
-              return () -> release(name, hold);
-            });
+        .getOrDefault(name, DONE)
+        .thenComposeAsync(released -> session(), loop)
+        .thenCompose(
+            open ->
+                client
+                    .lock(keys.lock(name))
+                    .withSession(open)
+                    .tryAcquire(Duration.ofMillis(waitMs)));
   }
 
-  private void release(String name, Hold hold) {
-    CompletableFuture<Void> release = hold.closeAsync();
-    releases.put(name, release);
-    var unused = release.thenRun(() -> releases.remove(name, release));
+  private CompletableFuture<Session> session() {
+    if (closed) {
+      return CompletableFuture.failedFuture(Presence.left());
+    }
+    if (session == null
+        || session.isCompletedExceptionally()
+        || (session.isDone() && session.join().state().isFinal())) {
+      session = client.openSession(ttl);
+      var unused = session.thenCompose(Session::ended).thenAccept(SharedLocks::warnIfLost);
+    }
+    return session;
+  }
+
+  private static void warnIfLost(Session.State last) {
+    if (last == Session.State.LOST) {
+      LOG.log(Level.WARNING, "this node has lost its locks: their session has expired");
+    }
+  }
+
+  private void track(
+      Map<String, CompletableFuture<?>> open, String name, CompletableFuture<?> call) {
+    open.put(name, call);
+    var unused = call.thenRunAsync(() -> open.remove(name, call), loop);
   }
 }

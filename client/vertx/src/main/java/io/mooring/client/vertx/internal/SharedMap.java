@@ -1,7 +1,5 @@
 package io.mooring.client.vertx.internal;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.mooring.client.Bytes;
 import io.mooring.client.Delete;
 import io.mooring.client.Get;
@@ -50,25 +48,23 @@ public final class SharedMap<K, V> {
   }
 
   CompletableFuture<@Nullable V> get(Object key) {
-    return updater.read(storedKey(key)).thenApply(this::liveValue);
+    return updater.read(prefix, storedKey(key)).thenApply(this::liveValue);
   }
 
   CompletableFuture<Void> put(K key, V value, long ttlMs) {
     Bytes stored = storedKey(key);
-    return withPut(stored, value, ttlMs, put -> updater.write(stored, put));
+    return updater.write(prefix, stored, putOf(stored, value, ttlMs));
   }
 
   /** Lets {@code rule} decide, from the present value and the put of the new one. */
   <R extends @Nullable Object> CompletableFuture<R> putIf(
       K key, V value, long ttlMs, BiFunction<@Nullable V, Put, Change<R>> rule) {
     Bytes stored = storedKey(key);
-    return withPut(
+    return updater.update(
+        prefix,
         stored,
-        value,
-        ttlMs,
-        put ->
-            updater.update(
-                stored, put.thenApply(known -> seen -> rule.apply(liveValue(seen), known))));
+        putOf(stored, value, ttlMs),
+        (seen, put) -> rule.apply(liveValue(seen), put));
   }
 
   /** Lets {@code rule} decide, from the present value and the delete of the entry. */
@@ -76,7 +72,7 @@ public final class SharedMap<K, V> {
       Object key, BiFunction<@Nullable V, Delete, Change<R>> rule) {
     Bytes stored = storedKey(key);
     Delete delete = Delete.of(KeyRange.key(stored));
-    return updater.update(stored, completedFuture(seen -> rule.apply(liveValue(seen), delete)));
+    return updater.update(prefix, stored, seen -> rule.apply(liveValue(seen), delete));
   }
 
   CompletableFuture<@Nullable V> remove(Object key) {
@@ -84,11 +80,17 @@ public final class SharedMap<K, V> {
   }
 
   CompletableFuture<Void> clear() {
-    return client.executeOnce(Delete.of(KeyRange.prefix(prefix))).thenAccept(done -> {});
+    return updater.onAll(
+        prefix,
+        () -> client.executeOnce(Delete.of(KeyRange.prefix(prefix))).thenAccept(done -> {}));
   }
 
   /** Shows the entries that have not expired, as of one revision, one at a time. */
   CompletableFuture<Void> scan(Consumer<KeyValue> visitor) {
+    return updater.onAll(prefix, () -> scanNow(visitor));
+  }
+
+  private CompletableFuture<Void> scanNow(Consumer<KeyValue> visitor) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     client
         .scan(Get.of(KeyRange.prefix(prefix)))
@@ -141,8 +143,7 @@ public final class SharedMap<K, V> {
             || serializer.encode(present).equals(serializer.encode(expected)));
   }
 
-  private <R extends @Nullable Object> CompletableFuture<R> withPut(
-      Bytes key, V value, long ttlMs, Function<CompletableFuture<Put>, CompletableFuture<R>> use) {
+  private Updater.PutSource putOf(Bytes key, V value, long ttlMs) {
     if (ttlMs < 1) {
       throw new IllegalArgumentException("a TTL must be at least 1 ms: " + ttlMs);
     }
@@ -150,22 +151,25 @@ public final class SharedMap<K, V> {
     long deadlineMs = ttlMs > FOREVER - nowMs ? FOREVER : nowMs + ttlMs;
     Buffer stored = Buffer.buffer().appendLong(deadlineMs).appendBuffer(serializer.encode(value));
     Put put = Put.of(key, Bytes.of(stored.getBytes()));
-    Supplier<CompletableFuture<R>> attempt =
-        () ->
-            use.apply(
-                leases
-                    .covering(nowMs, ttlMs)
-                    .thenApply(lease -> lease == 0 ? put : put.withLease(lease)));
-    return attempt
-        .get()
-        .exceptionallyCompose(
-            failure -> {
-              if (!Futures.isReason(failure.getCause(), Reason.NOT_FOUND)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              leases.clear();
-              return attempt.get();
-            });
+    Supplier<CompletableFuture<Put>> leased =
+        () -> leases.covering(nowMs, ttlMs).thenApply(id -> id == 0 ? put : put.withLease(id));
+    return new Updater.PutSource() {
+      @Override
+      public <R extends @Nullable Object> CompletableFuture<R> use(
+          Function<Put, CompletableFuture<R>> user) {
+        return leased
+            .get()
+            .thenCompose(user)
+            .exceptionallyCompose(
+                failure -> {
+                  if (!Futures.isReason(Futures.cause(failure), Reason.NOT_FOUND)) {
+                    return CompletableFuture.failedFuture(failure);
+                  }
+                  leases.clear();
+                  return leased.get().thenCompose(user);
+                });
+      }
+    };
   }
 
   private Bytes storedKey(Object key) {

@@ -1,0 +1,121 @@
+package io.mooring.client.vertx.internal;
+
+import io.mooring.client.Bytes;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a node's calls on maps and counters in the order in which they were made. Thread-safe.
+ *
+ * <p>A call has a scope: one key, or the prefix of a whole map. It begins when all earlier calls
+ * with an overlapping scope have completed. So calls on different keys run concurrently.
+ */
+final class CallOrder {
+  /** After this time a call makes no further attempt, which also drains a backlog. */
+  private static final Duration DEADLINE = Duration.ofSeconds(30);
+
+  /** A call, which runs {@code checkDeadline} before each further attempt. */
+  interface Call<R extends @Nullable Object> {
+    CompletableFuture<R> begin(Runnable checkDeadline);
+  }
+
+  private static final class Turn {
+    final CompletableFuture<Void> completed = new CompletableFuture<>();
+
+    /** The result, if the call is a read of one key. */
+    @Nullable CompletableFuture<Optional<KeyValue>> read;
+
+    volatile boolean begun;
+  }
+
+  private final Loop loop;
+
+  /** The last call of each scope. That of a key is always later than that of its map. */
+  private final NavigableMap<Bytes, Turn> last = new TreeMap<>();
+
+  CallOrder(Loop loop) {
+    this.loop = loop;
+  }
+
+  /** Runs a call on a key of an object. A counter is its own key. */
+  synchronized <R extends @Nullable Object> CompletableFuture<R> onKey(
+      Bytes object, Bytes key, Call<R> call) {
+    Turn before = last.getOrDefault(key, last.get(object));
+    return enqueue(key, before == null ? List.of() : List.of(before), call);
+  }
+
+  /** Reads a key. Consecutive reads that wait share one request, so they build up no backlog. */
+  synchronized CompletableFuture<Optional<KeyValue>> read(
+      Bytes object, Bytes key, Supplier<CompletableFuture<Optional<KeyValue>>> request) {
+    Turn turn = last.get(key);
+    if (turn != null && turn.read != null && !turn.begun) {
+      return turn.read;
+    }
+    CompletableFuture<Optional<KeyValue>> read = onKey(object, key, check -> request.get());
+    turn = last.get(key);
+    if (turn != null) {
+      turn.read = read;
+    }
+    return read;
+  }
+
+  /** Runs a call on all keys with a prefix. */
+  synchronized <R extends @Nullable Object> CompletableFuture<R> onAll(Bytes prefix, Call<R> call) {
+    List<Turn> before = new ArrayList<>();
+    for (Iterator<Map.Entry<Bytes, Turn>> all = last.tailMap(prefix).entrySet().iterator();
+        all.hasNext(); ) {
+      Map.Entry<Bytes, Turn> scope = all.next();
+      if (!scope.getKey().startsWith(prefix)) {
+        break;
+      }
+      before.add(scope.getValue());
+      all.remove();
+    }
+    return enqueue(prefix, before, call);
+  }
+
+  private <R extends @Nullable Object> CompletableFuture<R> enqueue(
+      Bytes scope, List<Turn> before, Call<R> call) {
+    long deadlineNs = System.nanoTime() + DEADLINE.toNanos();
+    Turn turn = new Turn();
+    last.put(scope, turn);
+    CompletableFuture<?>[] earlier =
+        before.stream().map(each -> each.completed).toArray(CompletableFuture<?>[]::new);
+    // After a wait on the loop, or a long queue of immediate failures would overflow the stack.
+    Executor executor = before.isEmpty() ? Runnable::run : loop;
+    return CompletableFuture.allOf(earlier)
+        .thenComposeAsync(
+            ready -> {
+              turn.begun = true;
+              check(deadlineNs);
+              return call.begin(() -> check(deadlineNs));
+            },
+            executor)
+        .whenComplete((result, failure) -> complete(scope, turn));
+  }
+
+  private synchronized void complete(Bytes scope, Turn turn) {
+    last.remove(scope, turn);
+    turn.completed.complete(null);
+  }
+
+  private static void check(long deadlineNs) {
+    if (System.nanoTime() - deadlineNs > 0) {
+      throw new MooringException(
+          MooringException.Reason.UNAVAILABLE,
+          "other calls on the key have kept this one waiting for " + DEADLINE.toSeconds() + " s");
+    }
+  }
+}

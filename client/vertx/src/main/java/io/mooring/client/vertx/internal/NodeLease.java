@@ -1,0 +1,77 @@
+package io.mooring.client.vertx.internal;
+
+import io.mooring.client.Lease;
+import io.mooring.client.Leases;
+import io.mooring.client.MooringException.Reason;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lease of a node's keys, renewed until the store says that it is gone. Belongs to the loop.
+ *
+ * <p>A session would not do. It gives its lease up after a TTL without an answer, while a store
+ * that returns from an outage gives every lease its whole TTL again.
+ */
+final class NodeLease {
+  private final Leases leases;
+  private final Duration ttl;
+  private final Loop loop;
+  private final Runnable onGone;
+
+  private @Nullable CompletableFuture<Lease> current;
+
+  NodeLease(Leases leases, Duration ttl, Loop loop, Runnable onGone) {
+    this.leases = leases;
+    this.ttl = ttl;
+    this.loop = loop;
+    this.onGone = onGone;
+  }
+
+  /** Returns the lease, and grants one if there is none. */
+  CompletableFuture<Lease> get() {
+    if (current == null || current.isCompletedExceptionally()) {
+      CompletableFuture<Lease> granting = leases.grant(ttl);
+      current = granting;
+      var unused = granting.thenAccept(lease -> scheduleRenewal(granting, lease));
+    }
+    return current;
+  }
+
+  /** Records how a call with a lease has failed, which may show that the lease is gone. */
+  void onFailure(CompletableFuture<Lease> used, @Nullable Throwable failure) {
+    if (isCurrent(used) && Futures.isReason(failure, Reason.NOT_FOUND)) {
+      current = null;
+      onGone.run();
+    } else if (Futures.isReason(failure, Reason.CLOSED)) {
+      current = null;
+    }
+  }
+
+  /** Revokes the lease, which deletes its keys. Never fails: a lease that is left expires. */
+  CompletableFuture<Void> revoke() {
+    CompletableFuture<Lease> last = current;
+    current = null;
+    return last == null
+        ? CompletableFuture.completedFuture(null)
+        : last.thenCompose(lease -> leases.revoke(lease.id())).exceptionally(failure -> null);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Each grant has its own future.
+  private boolean isCurrent(CompletableFuture<Lease> lease) {
+    return lease == current;
+  }
+
+  /** A renewal does not wait for the one before, which may hang at a member that is cut off. */
+  private void scheduleRenewal(CompletableFuture<Lease> granted, Lease lease) {
+    loop.schedule(
+        lease.ttl().dividedBy(4),
+        () -> {
+          if (isCurrent(granted)) {
+            scheduleRenewal(granted, lease);
+            Futures.relay(
+                leases.renew(lease.id()), loop, (renewed, failure) -> onFailure(granted, failure));
+          }
+        });
+  }
+}
