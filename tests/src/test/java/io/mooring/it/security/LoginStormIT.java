@@ -133,9 +133,9 @@ class LoginStormIT {
             new Admission(
                 new Admission.Shared(
                     1,
-                    accounts,
+                    accounts.consensus,
                     task -> false,
-                    new ClusterCapacity(1, ClusterCapacity.UNLIMITED, accounts::view),
+                    new ClusterCapacity(1, ClusterCapacity.UNLIMITED, accounts.consensus::view),
                     SpaceQuota.NONE,
                     () -> false),
                 1));
