@@ -3,11 +3,11 @@
  * committed command, and again at each start, so one that exhausts a heap or a disk stops them all.
  *
  * <pre>
- *   a write that would                    is refused with             by
- *   exceed the quota, or fill a disk      NOSPACE                     Admission.checkSpace, SpaceAlarms
- *   change more keys than a heap holds    "too many keys at once"     Admission, Estimate
- *   write more than a disk has left       "too little disk space"     Admission, Estimate
- *   give a lease too many keys to expire  "use another lease"         Admission, FullLeases
+ *   a write that would                    is refused with           see
+ *   exceed the quota, or fill a disk      NOSPACE                   SpaceAlarms
+ *   change more keys than a heap holds    "too many keys at once"   Estimate
+ *   write more than a disk has left       "too little disk space"   Estimate
+ *   give a lease too many keys to expire  "use another lease"       FullLeases
  * </pre>
  *
  * <p>{@link io.mooring.admission.DiskSpace} measures this member, and {@link

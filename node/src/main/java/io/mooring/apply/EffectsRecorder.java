@@ -3,7 +3,7 @@ package io.mooring.apply;
 import io.mooring.api.internalpb.IssueToken;
 import io.mooring.base.Resources;
 import io.mooring.machine.Effects;
-import io.mooring.machine.mvcc.Footprint;
+import io.mooring.machine.Footprint;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,6 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.DeleteTarget;
-import io.mooring.machine.mvcc.Footprint;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;

@@ -68,8 +68,8 @@ final class ClassRules {
               ".api.storage.Snapshot .api.storage.WriteBatch .api.storage.VersionReader"
                   + " .api.storage.VersionCursor .api.storage.ChangeCursor"
                   + " .api.storage.TableCursor",
-              ".api.storage.. .storage.. .machine.. .apply.. .read .watch .snapshot .backup"
-                  + " .registry.Reload .member.. .sim.. .bench.engine"
+              ".api.storage.. .storage.. .machine.. .apply.. .read .admission .watch .snapshot"
+                  + " .backup .registry.Reload .member.. .sim.. .bench.engine"
                   // They read through ReadableKeys, which exists on reader threads only.
                   + " .console.ReadableKeys .console.KeyTree .console.KeySearch .console.KeyHistory"
                   + " .console.LeasedKeys .console.LockQueues"),

@@ -1,4 +1,4 @@
-package io.mooring.machine.mvcc;
+package io.mooring.machine;
 
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
