@@ -117,7 +117,7 @@ final class ScatteredKeys {
 
   private static void until(Callable<Boolean> condition) {
     Awaitility.await()
-        .atMost(Duration.ofSeconds(120))
+        .atMost(Duration.ofMinutes(2))
         .pollInterval(Duration.ofMillis(500))
         .pollInSameThread()
         .until(condition);
