@@ -6,7 +6,7 @@
 
   <groupId>io.mooring</groupId>
   <artifactId>mooring-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Mooring</name>
   <description>A strongly consistent key-value store for the JVM that speaks etcd's v3 API</description>

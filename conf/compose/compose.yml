@@ -3,7 +3,7 @@
 name: mooring
 
 x-member: &member
-  image: mooring:${MOORING_VERSION:-0.1.0-SNAPSHOT}
+  image: mooring:${MOORING_VERSION:-0.2.0-SNAPSHOT}
   restart: on-failure
   read_only: true
   cap_drop: [ALL]

@@ -5,4 +5,4 @@ resources:
   - mooring.yaml
 images:
   - name: mooring
-    newTag: 0.1.0-SNAPSHOT
+    newTag: 0.2.0-SNAPSHOT
