@@ -749,7 +749,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The faults F1 to F30 of docs/invariants.md and all planted bugs; too long for .ci/run. -->
+      <!-- The faults F1 to F30 (docs/internals) and all planted bugs; too long for .ci/run. -->
       <id>faults</id>
       <properties>
         <test.excluded>none</test.excluded>

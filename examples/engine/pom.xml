@@ -7,7 +7,7 @@
   <groupId>com.example</groupId>
   <artifactId>mvstore-engine</artifactId>
   <version>1.0</version>
-  <description>A storage engine for Mooring on H2's MVStore; docs/engines.md explains it</description>
+  <description>A storage engine for Mooring on H2's MVStore</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

@@ -26,7 +26,7 @@ public final class Report {
     return judged.getOrDefault(what, 0L);
   }
 
-  /** Records a broken rule. The message starts with the rule's id in docs/invariants.md. */
+  /** Records a broken rule. The message starts with the rule's id, such as P1 or R4. */
   public void problem(String format, Object... args) {
     if (problems.size() < MAX_PROBLEMS) {
       problems.add(format.formatted(args));

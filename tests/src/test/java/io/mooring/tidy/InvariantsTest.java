@@ -7,40 +7,47 @@ import io.mooring.testing.Sources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class InvariantsTest {
 
-  private static final Path DOCUMENT = Sources.root().resolve("docs/invariants.md");
+  private static final List<Path> PAGES =
+      List.of(
+          Sources.root().resolve("docs/guarantees.md"),
+          Sources.root().resolve("docs/internals/invariants.md"));
 
   private final Map<String, TreeSet<String>> proofs = Invariants.proofs();
 
-  @Test
-  void everyRuleHasAProofOrAReason() {
-    assertThat(Invariants.unproven(Sources.read(DOCUMENT)))
-        .as("rules of docs/invariants.md with an empty last column")
-        .isEmpty();
+  private static String allPages() {
+    return PAGES.stream().map(Sources::read).collect(Collectors.joining());
   }
 
   @Test
-  void sourcesNameOnlyRulesOfTheDocument() {
-    assertThat(Invariants.rules(Sources.read(DOCUMENT)).keySet()).containsAll(proofs.keySet());
+  void everyRuleHasAProofOrAReason() {
+    assertThat(Invariants.unproven(allPages())).as("rules with an empty last column").isEmpty();
+  }
+
+  @Test
+  void sourcesNameOnlyRulesOfThePages() {
+    assertThat(Invariants.rules(allPages()).keySet()).containsAll(proofs.keySet());
   }
 
   @Test
   void theLastColumnIsUpToDate() throws IOException {
-    String document = Sources.read(DOCUMENT);
-    String updated = Invariants.update(document, proofs);
-    if (Boolean.getBoolean("invariants.rewrite")) {
-      Files.writeString(DOCUMENT, updated);
-      return;
+    for (Path page : PAGES) {
+      String updated = Invariants.update(Sources.read(page), proofs);
+      if (Boolean.getBoolean("invariants.rewrite")) {
+        Files.writeString(page, updated);
+      }
+      assertThat(Sources.read(page))
+          .as("%s; rewrite its last column with -Dinvariants.rewrite=true", Sources.name(page))
+          .isEqualTo(updated);
     }
-    assertThat(document)
-        .as("docs/invariants.md; rewrite its last column with -Dinvariants.rewrite=true")
-        .isEqualTo(updated);
   }
 
   @Test

@@ -33,7 +33,7 @@ class SnippetsTest {
     List<Path> pages = new ArrayList<>();
     for (Path file : projectFiles()) {
       String name = Sources.name(file);
-      if (name.matches("README\\.md|docs/[^/]*\\.md")) {
+      if (name.matches("README\\.md|docs/.*\\.md")) {
         pages.add(file);
       } else if (name.matches("(examples/|.*/src/test/).*\\.java")) {
         sources.add(Sources.read(file));

@@ -394,9 +394,7 @@ enum Mutant {
   /** What the bug does, for readers. */
   final String description;
 
-  /**
-   * The pattern of what a failure must name: a rule of docs/invariants.md, or a refusal to start.
-   */
+  /** The pattern of what a failure must name: the id of a rule, or a refusal to start. */
   final String rules;
 
   /** The changed class, without {@code io.mooring}. */
