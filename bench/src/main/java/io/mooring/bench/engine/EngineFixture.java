@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Keys have 20 bytes, payloads {@value #PAYLOAD_BYTES}: a value of 256 bytes plus the encoded
  * record around it. Payloads are random, so that no engine can compress them.
  */
-final class EngineFixture implements AutoCloseable {
+final class EngineFixture {
 
   static final int PAYLOAD_BYTES = 300;
 
@@ -38,28 +38,16 @@ final class EngineFixture implements AutoCloseable {
   private static final int KEY_BYTES = 20;
   private static final int POOL_BYTES = 1 << 20;
 
-  private final String name;
   private final Path directory;
   private final SplittableRandom random = new SplittableRandom(20);
   private final byte[] pool = new byte[POOL_BYTES];
   private final AtomicReference<@Nullable EngineException> fault = new AtomicReference<>();
-  private MvccEngine engine;
+  private final MvccEngine engine;
 
   private EngineFixture(String name, Path directory) {
-    this.name = name;
     this.directory = directory;
     random.nextBytes(pool);
-    engine = openEngine();
-  }
-
-  /** Opens an engine in a directory, which is created when missing. */
-  static EngineFixture open(String name, Path directory) {
-    try {
-      Files.createDirectories(directory);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return new EngineFixture(name, directory);
+    engine = openEngine(name);
   }
 
   /** Opens an engine in a new directory under {@code java.io.tmpdir}. */
@@ -71,7 +59,7 @@ final class EngineFixture implements AutoCloseable {
     }
   }
 
-  private MvccEngine openEngine() {
+  private MvccEngine openEngine(String name) {
     EngineListener listener = cause -> fault.compareAndSet(null, cause);
     EngineConfig config = EngineConfig.of(directory, listener, new PinRegistry());
     return ServiceLoader.load(EngineProvider.class).stream()
@@ -84,10 +72,6 @@ final class EngineFixture implements AutoCloseable {
 
   MvccEngine engine() {
     return engine;
-  }
-
-  Path directory() {
-    return directory;
   }
 
   /** A random number below a bound. */
@@ -155,26 +139,9 @@ final class EngineFixture implements AutoCloseable {
     engine.begin().commit(state.appliedIndex() + 1, 1, state.revision(), revision);
   }
 
-  /**
-   * Closes the engine and opens it again.
-   *
-   * @return the duration of opening in nanoseconds
-   */
-  long reopen() {
-    engine.close();
-    long began = System.nanoTime();
-    engine = openEngine();
-    return System.nanoTime() - began;
-  }
-
-  @Override
-  public void close() {
-    engine.close();
-  }
-
   /** Closes the engine and deletes its directory. */
   void closeAndDelete() {
-    close();
+    engine.close();
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

@@ -1,7 +1,5 @@
 /**
- * Benchmarks of the storage engines, through the storage SPI. JMH measures single operations;
- * {@link io.mooring.bench.engine.EngineSoak} measures sustained writing, device bytes and opening.
- * The build never runs them; README.md lists the commands.
+ * JMH benchmarks of single operations of the storage engines, through the storage SPI.
  *
  * <p>Internal: not a supported API.
  */
