@@ -113,7 +113,11 @@ class CommandsTest {
 
   @Test
   void versionNamesTheEngines() {
-    assertThat(terminal.output("version")).startsWith("Mooring Version: ").contains("lmdb");
+    assertThat(terminal.output("version"))
+        .startsWith("Mooring Version: ")
+        .contains("lmdb")
+        .containsPattern(
+            Files.exists(Path.of("../.git")) ? "Git SHA: \\p{XDigit}{8}" : "Git SHA: unknown");
   }
 
   @Test

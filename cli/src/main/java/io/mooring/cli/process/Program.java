@@ -1,7 +1,12 @@
 package io.mooring.cli.process;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.mooring.base.Version;
 import io.mooring.cli.plugin.Plugins;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,6 +40,7 @@ public final class Program {
   public static String versions() {
     return """
     Mooring Version: %s
+    Git SHA: %s
     etcd Version: %s
     Storage engines: %s
     Java Version: %s
@@ -42,10 +48,21 @@ public final class Program {
     """
         .formatted(
             Version.MOORING,
+            commit(),
             Version.ETCD,
             String.join(", ", engineNames()),
             System.getProperty("java.version"),
             System.getProperty("os.name").toLowerCase(Locale.ROOT),
             System.getProperty("os.arch"));
+  }
+
+  /** The commit of the build, followed by {@code -dirty} if the sources differed from it. */
+  private static String commit() {
+    try (InputStream in = Program.class.getResourceAsStream("commit")) {
+      String commit = in == null ? "" : new String(in.readAllBytes(), UTF_8).strip();
+      return commit.isEmpty() ? "unknown" : commit;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
