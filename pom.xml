@@ -117,7 +117,7 @@
 
     <!-- JVMs for the tests of a module. .mvn/maven.config builds two modules at a time. -->
     <test.forks>2</test.forks>
-    <!-- Tests with @Tag("long") run with -Plong only, as in .ci/run; "faults" with -Pfaults. -->
+    <!-- CONTRIBUTING.md has the tags. -->
     <test.excluded>long,faults</test.excluded>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -738,10 +738,13 @@
       <!-- Everything, as .ci/run has it: the long tests, and more rounds of the random ones. -->
       <id>long</id>
       <properties>
-        <test.excluded>faults</test.excluded>
+        <test.excluded>faults &amp; !long</test.excluded>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <rounds>3</rounds>
+        <!-- Selects the planted bugs; .ci/run gives the hash. -->
+        <commit>HEAD</commit>
         <spotless.check.skip>false</spotless.check.skip>
-        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=16 -Dcheck.histories=6000 -Dfuzz.factor=6</test.volume>
+        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=16 -Dcheck.histories=6000 -Dfuzz.factor=6 -Dmutants.commit=${commit}</test.volume>
         <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
         <!-- Tests need no type annotations: a null fails the test. -->
@@ -749,7 +752,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The faults F1 to F30 (docs/internals) and all planted bugs; too long for .ci/run. -->
+      <!-- The faults F1 to F30 of docs/internals/invariants.md and all planted bugs, at full size. -->
       <id>faults</id>
       <properties>
         <test.excluded>none</test.excluded>

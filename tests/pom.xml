@@ -176,6 +176,7 @@
             </goals>
             <configuration>
               <test>LeftBehindCheck</test>
+              <excludedGroups>faults</excludedGroups>
             </configuration>
           </execution>
         </executions>

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** Headers, EDNS, sizes, and what the server does not do. */
+@Tag("sized")
 class ResponderTest {
 
   private static final String PAY = "pay.service.mooring.";

@@ -4,17 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The simulator finds planted bugs. A bug that it does not find could be in the program, too. */
 class MutantTest {
 
   /** Every bug must be found with so many seeds, whichever seed is the first. */
   private static final int MOST_SEEDS = 500;
+
+  private static final int SHARES = 8;
 
   @TempDir Path directory;
 
@@ -24,14 +28,14 @@ class MutantTest {
     }
   }
 
-  /** A change of the program that displaces a bug shows here, not only with {@code -Pfaults}. */
+  /** A change of the program that displaces a bug shows here, not only in a long run. */
   @ParameterizedTest
   @EnumSource(Mutant.class)
   void everyBugFitsTheSource(Mutant mutant) throws IOException {
     assertThat(mutant.source()).isNotEmpty();
   }
 
-  /** Bugs that the first seeds find; {@code -Pfaults} looks for all of them. */
+  /** Bugs that the first seeds find. */
   @ParameterizedTest
   @EnumSource(value = Mutant.class, names = "READ_WITHOUT_QUORUM")
   void theFirstSeedsFindCommonBugs(Mutant mutant) throws Exception {
@@ -50,9 +54,19 @@ class MutantTest {
         .containsPattern("Repeat it: ./mooring sim --seed \\d+ --seeds 1 --seconds 15\\n$");
   }
 
-  @Tag("faults")
+  /** All bugs, or with {@code -Dmutants.commit=HASH} the share of them that the commit selects. */
+  static Stream<Mutant> selected() {
+    String commit = System.getProperty("mutants.commit");
+    return Stream.of(Mutant.values())
+        .filter(
+            mutant ->
+                commit == null
+                    || mutant.ordinal() % SHARES == Math.floorMod(commit.hashCode(), SHARES));
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @EnumSource(Mutant.class)
+  @MethodSource("selected")
   void everyBugIsFound(Mutant mutant) throws Exception {
     MutatedProgram.Verdict verdict = simulate(mutant, MOST_SEEDS);
     assertThat(verdict.runs())

@@ -8,4 +8,5 @@ package io.mooring.api.storage.tck;
  * <p>The test cases are grouped in superclasses: contract, compaction, keys, crashes, random
  * sequences, concurrency, transfer.
  */
+@Tag("sized")
 public abstract class MvccEngineTck extends TransferCases {}
