@@ -9,9 +9,8 @@ import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
 
 /**
- * Measures after how many seeds the simulator finds each planted bug, and prints the table of
- * docs/internals/testing.md. Arguments: how often each bug is looked for, each time from other
- * seeds, and the names of the bugs, or none for all.
+ * Measures after how many seeds the simulator finds each planted bug. Arguments: how often each bug
+ * is looked for, each time from other seeds, and the names of the bugs, or none for all.
  */
 public final class MutantReport {
 
