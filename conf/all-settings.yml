@@ -86,7 +86,7 @@
 # time for a request there
 #discovery-request-timeout: 5s
 
-# authority of its certificate
+# CA of its certificate
 #discovery-cacert:
 
 # certificate for it
@@ -118,7 +118,7 @@
 # client connections of this member
 #max-connections: 20000
 
-# log kept for members that are behind; 0: they get the whole state
+# log kept for lagging members; 0: they get a snapshot
 #max-held-log-bytes: 1073741824
 
 # bytes a second at which a leader sends its whole state to other members
@@ -201,7 +201,7 @@
 # its private key
 #key-file:
 
-# authorities of client certificates, which are then required
+# CAs of client certificates, which are then required
 #trusted-ca-file:
 
 # clients log in as their certificate's name
@@ -231,7 +231,7 @@
 # its private key
 #peer-key-file:
 
-# authorities of peer certificates, which are then required
+# CAs of peer certificates, which are then required
 #peer-trusted-ca-file:
 
 # same effect as peer-trusted-ca-file

@@ -16,8 +16,10 @@ import io.mooring.config.Settings;
 import io.mooring.member.datadir.Engines;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import picocli.CommandLine;
 
 /**
@@ -167,8 +169,8 @@ final class ConfigCommand {
 
         Each is a flag (`--name m1`), an environment variable (`MOORING_NAME` or `ETCD_NAME`) and a
         key of the configuration file (`name: m1`). [configuration.md](configuration.md) explains
-        the rules, and what differs from etcd. `./mooring config show` prints the values in force
-        and where each comes from. This page is written by `./mooring config reference`.
+        the rules, and what differs from etcd. `mooring config show` prints the values in force
+        and where each comes from. This page is written by `mooring config reference`.
         """);
     for (Group group : Group.values()) {
       out.append("\n## ").append(group.title()).append("\n\n");
@@ -185,12 +187,15 @@ final class ConfigCommand {
         | setting | why it has no effect |
         |---|---|
         """);
+    Map<String, StringJoiner> namesByReason = new LinkedHashMap<>();
     for (Flag flag : FlagCatalogue.instance().all()) {
       if (flag.treatment() == Treatment.NOTED) {
-        out.append("| `").append(flag.name()).append("` | ").append(cell(flag.help()));
-        out.append(" |\n");
+        namesByReason
+            .computeIfAbsent(flag.help(), reason -> new StringJoiner("`, `", "| `", "` | "))
+            .add(flag.name());
       }
     }
+    namesByReason.forEach((reason, names) -> out.append(names).append(cell(reason)).append(" |\n"));
     return out.toString();
   }
 

@@ -163,7 +163,7 @@ public final class FlagCatalogue {
         "discovery-endpoints", Kind.LIST, "", "a running cluster in which new members register");
     honoured("discovery-token", Kind.TEXT, "", "name of the new cluster there");
     honoured("discovery-request-timeout", Kind.DURATION, "5s", "time for a request there");
-    honoured("discovery-cacert", Kind.FILE, "", "authority of its certificate");
+    honoured("discovery-cacert", Kind.FILE, "", "CA of its certificate");
     honoured("discovery-cert", Kind.FILE, "", "certificate for it");
     honoured("discovery-key", Kind.FILE, "", "its private key");
     honoured("discovery-insecure-skip-tls-verify", Kind.SWITCH, "false", "accept any certificate");
@@ -192,7 +192,7 @@ public final class FlagCatalogue {
         "max-held-log-bytes",
         Kind.BYTES,
         "1073741824",
-        "log kept for members that are behind; 0: they get the whole state");
+        "log kept for lagging members; 0: they get a snapshot");
     honoured(
         "snapshot-send-rate-bytes",
         Kind.BYTES,
@@ -287,11 +287,11 @@ public final class FlagCatalogue {
     honoured("metrics", Kind.TEXT, "basic", "basic or extensive");
     honoured("listen-metrics-urls", Kind.URLS, "", "more URLs for /metrics and /health alone");
     noted("enable-pprof", Kind.SWITCH, "false", "use the JVM's flight recorder");
-    noted("enable-distributed-tracing", Kind.SWITCH, "false", "no tracing yet");
-    noted("distributed-tracing-address", Kind.TEXT, "localhost:4317", "no tracing yet");
-    noted("distributed-tracing-service-name", Kind.TEXT, "etcd", "no tracing yet");
-    noted("distributed-tracing-instance-id", Kind.TEXT, "", "no tracing yet");
-    noted("distributed-tracing-sampling-rate", Kind.NUMBER, "0", "no tracing yet");
+    noted("enable-distributed-tracing", Kind.SWITCH, "false", "there is no tracing");
+    noted("distributed-tracing-address", Kind.TEXT, "localhost:4317", "there is no tracing");
+    noted("distributed-tracing-service-name", Kind.TEXT, "etcd", "there is no tracing");
+    noted("distributed-tracing-instance-id", Kind.TEXT, "", "there is no tracing");
+    noted("distributed-tracing-sampling-rate", Kind.NUMBER, "0", "there is no tracing");
   }
 
   private void security() {
@@ -299,10 +299,7 @@ public final class FlagCatalogue {
     honoured("cert-file", Kind.FILE, "", "certificate of client URLs with https");
     honoured("key-file", Kind.FILE, "", "its private key");
     honoured(
-        "trusted-ca-file",
-        Kind.FILE,
-        "",
-        "authorities of client certificates, which are then required");
+        "trusted-ca-file", Kind.FILE, "", "CAs of client certificates, which are then required");
     honoured(
         "client-cert-auth", Kind.SWITCH, "false", "clients log in as their certificate's name");
     honoured("client-cert-file", Kind.FILE, "", "only checked: nothing connects to client URLs");
@@ -314,10 +311,7 @@ public final class FlagCatalogue {
     honoured("peer-cert-file", Kind.FILE, "", "certificate of peer URLs with https");
     honoured("peer-key-file", Kind.FILE, "", "its private key");
     honoured(
-        "peer-trusted-ca-file",
-        Kind.FILE,
-        "",
-        "authorities of peer certificates, which are then required");
+        "peer-trusted-ca-file", Kind.FILE, "", "CAs of peer certificates, which are then required");
     honoured("peer-client-cert-auth", Kind.SWITCH, "false", "same effect as peer-trusted-ca-file");
     honoured(
         "peer-client-cert-file",

@@ -32,7 +32,7 @@ public final class ApplyMetrics {
     ApplyMeter meter = apply.meter();
     metrics.histograms(
         "etcd_server_apply_duration_seconds",
-        "Commands in the machine.",
+        "Time to apply a command.",
         Registrar.SECONDS,
         new String[] {"version", "op", "success"},
         all ->
@@ -46,11 +46,11 @@ public final class ApplyMetrics {
                 }));
     metrics.counter(
         "etcd_server_slow_apply_total",
-        "Commands that took longer than warning-apply-duration in the machine.",
+        "Commands slower than warning-apply-duration.",
         meter::slow);
     metrics.histogram(
         "mooring_engine_commit_duration_seconds",
-        "Commits to the engine, waiting for a full write-behind included.",
+        "Commits to the engine, including waits for its backlog.",
         Registrar.SECONDS,
         meter.commitNs());
     metrics.histogram(
@@ -65,12 +65,12 @@ public final class ApplyMetrics {
   private static void compactions(Registrar metrics, ApplyMeter meter) {
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
-        "From a compaction to the end of the removal.",
+        "Duration of compactions.",
         Registrar.AS_IS,
         meter.compactionMs());
     metrics.gauge(
         "etcd_debugging_mvcc_db_compaction_last",
-        "Unix time, in seconds, at which the last removal ended.",
+        "Unix time at which the last compaction ended.",
         () -> {
           if (!meter.compacted()) {
             return 0;
@@ -80,12 +80,12 @@ public final class ApplyMetrics {
         });
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-        "Writes paused by the removal: never.",
+        "Always empty.",
         Registrar.AS_IS,
         Histogram.doubling(1, 13));
     metrics.histogram(
         "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-        "Writes paused by the index: there is none to compact.",
+        "Always empty.",
         MILLISECONDS,
         Histogram.doubling(500, 14));
   }

@@ -43,6 +43,8 @@ public final class CatalogueMetrics {
         "Instances that have arrived, changed or left.",
         () -> catalogue.view().history().end());
     metrics.counter(
-        PREFIX + "reloads_total", "Times that all followed keys were read.", catalogue::reloads);
+        PREFIX + "reloads_total",
+        "Full reads: at the start, and after a snapshot, a large delete or a full queue.",
+        catalogue::reloads);
   }
 }

@@ -18,7 +18,7 @@ public final class ConnectionMetrics {
         connections::streams);
     metrics.counters(
         "mooring_client_connections_ended_total",
-        "Connections that the server has refused or closed, by reason.",
+        "Connections that the server has refused or closed.",
         new String[] {"reason"},
         series -> connections.forEachReason((reason, count) -> series.show(count, reason.label())));
     metrics.gauge(
@@ -27,7 +27,7 @@ public final class ConnectionMetrics {
         requests::usedBytes);
     metrics.gauge(
         "mooring_large_requests_waiting",
-        "Large requests whose clients wait until there is room.",
+        "Large requests that wait for memory.",
         requests::waiting);
   }
 }

@@ -11,12 +11,12 @@ public final class DnsMetrics {
   public static void register(Registrar metrics, DnsMeter meter) {
     metrics.counters(
         "mooring_dns_responses_total",
-        "DNS queries that were answered, by response code.",
+        "DNS queries answered.",
         new String[] {"rcode"},
         series -> meter.forEachRcode((rcode, count) -> series.show((double) count, rcode)));
     metrics.counters(
         "mooring_dns_dropped_total",
-        "DNS messages that were not answered, by reason.",
+        "DNS messages not answered: malformed, rate_limit, or overload of the socket.",
         new String[] {"reason"},
         series -> meter.forEachDropped((reason, count) -> series.show((double) count, reason)));
     metrics.counter(

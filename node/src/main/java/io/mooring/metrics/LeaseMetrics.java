@@ -19,7 +19,8 @@ public final class LeaseMetrics {
     LeaseCounter applied = new LeaseCounter();
     apply.addLeaseSink(applied);
     metrics.counter("etcd_debugging_lease_granted_total", "Leases granted.", applied.granted::sum);
-    metrics.counter("etcd_debugging_lease_revoked_total", "Leases gone.", applied.revoked::sum);
+    metrics.counter(
+        "etcd_debugging_lease_revoked_total", "Leases revoked or expired.", applied.revoked::sum);
     metrics.histogram(
         "etcd_debugging_lease_ttl_total",
         "TTLs of granted leases, in seconds.",
@@ -38,14 +39,9 @@ public final class LeaseMetrics {
         "etcd_debugging_server_lease_expired_total",
         "Leases that expired by this member's clock.",
         meter::expired);
-    metrics.gauge(
-        "mooring_leases_held",
-        "Leases that are not renewed in time while their expiry is held.",
-        meter::held);
+    metrics.gauge("mooring_leases_held", "Leases that the expiry guard holds.", meter::held);
     metrics.counter(
-        "mooring_leases_saved_total",
-        "Late renewals that saved a lease whose expiry was held.",
-        meter::saved);
+        "mooring_leases_saved_total", "Late renewals that saved a held lease.", meter::saved);
   }
 
   /** Counts grants and revocations. The apply thread adds, any thread reads. */

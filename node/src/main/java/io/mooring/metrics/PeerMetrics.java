@@ -93,7 +93,7 @@ public final class PeerMetrics {
         series -> each((id, meter) -> series.show(of.apply(meter).succeeded(), id)));
     metrics.countersWithoutTotal(
         name + "_failures",
-        "Snapshots " + doing + " members in vain.",
+        "Failed snapshots " + doing + " members.",
         label,
         series -> each((id, meter) -> series.show(of.apply(meter).failed(), id)));
     metrics.gauges(

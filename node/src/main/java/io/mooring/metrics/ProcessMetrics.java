@@ -27,7 +27,7 @@ public final class ProcessMetrics {
   public static void register(Registrar metrics, List<LoopDelay> loops) {
     metrics.histograms(
         "mooring_loop_delay_seconds",
-        "How late a loop runs a timer: what a request waits for before anybody looks at it.",
+        "How long a task waits for an event loop.",
         Registrar.SECONDS,
         new String[] {"loop"},
         all -> {

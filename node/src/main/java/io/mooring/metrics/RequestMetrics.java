@@ -53,7 +53,7 @@ public final class RequestMetrics {
         });
     metrics.histograms(
         "etcd_server_range_duration_seconds",
-        "Ranges, once there was a view to answer them from.",
+        "Time to read a range, without the wait for consensus.",
         Registrar.SECONDS,
         new String[] {"success"},
         all -> {

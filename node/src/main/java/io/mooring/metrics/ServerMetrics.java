@@ -29,7 +29,8 @@ public final class ServerMetrics {
 
   /** Registers the metrics of a member. */
   public static void register(Registrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {
-    metrics.info("etcd_server_version", "Version.", "server_version", member.etcdVersion());
+    metrics.info(
+        "etcd_server_version", "Version of etcd's API.", "server_version", member.etcdVersion());
     metrics.gauges(
         "mooring_server_version",
         "Own version, and the storage engine.",
@@ -37,7 +38,7 @@ public final class ServerMetrics {
         series -> series.show(1, member.ownVersion(), member.engine()));
     metrics.info(
         "etcd_server_go_version",
-        "What it runs on.",
+        "Java version.",
         "server_go_version",
         "java" + Runtime.version().feature());
     metrics.info(
@@ -54,7 +55,7 @@ public final class ServerMetrics {
         patch > 0 ? cluster.substring(0, patch) : cluster);
     metrics.gauges(
         "etcd_server_feature_enabled",
-        "Whether what a gate stands for is in force.",
+        "Whether a feature gate's behaviour applies.",
         new String[] {"name", "stage"},
         series -> {
           for (Gate gate : GATES) {
@@ -63,7 +64,7 @@ public final class ServerMetrics {
         });
     metrics.counter(
         "mooring_tls_on_plain_port_total",
-        "Connections hung up on because they began with a TLS handshake.",
+        "TLS handshakes on a port without TLS.",
         acceptor::tlsOnPlaintext);
   }
 
@@ -77,7 +78,7 @@ public final class ServerMetrics {
       Registrar metrics, Supplier<@Nullable Instant> clients, Supplier<@Nullable Instant> peers) {
     metrics.gauges(
         "mooring_certificate_expiry_seconds",
-        "When the certificate of the listeners expires, in seconds since 1970.",
+        "Unix time at which the certificate expires.",
         new String[] {"listener"},
         series -> {
           show(series, clients.get(), "client");

@@ -43,9 +43,8 @@ public final class StoreMetrics {
     store.keys();
     store.engine();
     store.alarms();
-    metrics.gauge("mooring_pins", "Revisions held against removal.", pins::count);
-    metrics.counter(
-        "mooring_pins_broken_total", "Pins broken because their time was over.", pins::brokenCount);
+    metrics.gauge("mooring_pins", "Revisions that readers hold against compaction.", pins::count);
+    metrics.counter("mooring_pins_broken_total", "Pins that timed out.", pins::brokenCount);
   }
 
   /**
@@ -62,9 +61,7 @@ public final class StoreMetrics {
           return bytes == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : bytes;
         });
     metrics.gauge(
-        "mooring_disk_full",
-        "Whether a disk has too little free space, so that the alarm NOSPACE is raised.",
-        () -> full.getAsBoolean() ? 1 : 0);
+        "mooring_disk_full", "Whether a disk is nearly full.", () -> full.getAsBoolean() ? 1 : 0);
   }
 
   /** Registers how large the store may grow, and how much of that it uses. */
@@ -97,16 +94,13 @@ public final class StoreMetrics {
         scans.keyHashNs());
     metrics.histogram(
         "etcd_disk_backend_snapshot_duration_seconds",
-        "Snapshots that clients took.",
+        "Backups that clients took.",
         Registrar.SECONDS,
         scans.snapshotNs());
   }
 
   private void disks(LogMeter log, Histogram engineWritesNs) {
-    seconds(
-        "etcd_disk_wal_fsync_duration_seconds",
-        "Syncs of the log, each for all that had arrived.",
-        log.fsyncNs());
+    seconds("etcd_disk_wal_fsync_duration_seconds", "Syncs of the log.", log.fsyncNs());
     seconds(
         "etcd_disk_wal_write_duration_seconds",
         "Writes of the log, without their sync.",
@@ -119,7 +113,7 @@ public final class StoreMetrics {
         log::undeletedSegments);
     seconds(
         "etcd_disk_backend_commit_duration_seconds",
-        "Transactions that the engine wrote behind.",
+        "Transactions that the engine wrote in the background.",
         engineWritesNs);
   }
 
@@ -139,7 +133,10 @@ public final class StoreMetrics {
 
   private void engine() {
     figure("etcd_mvcc_db_total_size_in_bytes", "Bytes allocated.", StoreFigures::allocatedBytes);
-    figure("etcd_mvcc_db_open_read_transactions", "Open snapshots.", StoreFigures::openSnapshots);
+    figure(
+        "etcd_mvcc_db_open_read_transactions",
+        "Open engine snapshots.",
+        StoreFigures::openSnapshots);
     metrics.counter(
         "etcd_debugging_mvcc_db_compaction_keys_total",
         "Versions that compaction has removed.",

@@ -37,21 +37,22 @@ public final class WatchMetrics {
         "slow_watcher_total",
         "Watchers that do not get events as they arrive.",
         hub -> hub.watcherCount() - hub.syncedCount());
-    gauge("pending_events_total", "Events that wait for a hub.", WatchHub::queuedEvents);
+    gauge("pending_events_total", "Events not yet matched with watchers.", WatchHub::queuedEvents);
     metrics.counter(
         "etcd_debugging_mvcc_events_total",
         "Events sent, counted for each watcher.",
         () -> sum(hub -> hub.meter().events()));
     metrics.gauge(
         "mooring_watch_queued_bytes",
-        "Bytes of events that wait for a hub.",
+        "Bytes of events not yet matched with watchers.",
         () -> sum(WatchHub::queuedBytes));
     histogram("watch_stream_duration_seconds", "Writing a watcher's events.", WatchMeter::eventsNs);
     histogram(
-        "watch_stream_duration_per_event_seconds",
-        "The same, for each event.",
-        WatchMeter::perEventNs);
-    histogram("control_stream_duration_seconds", "Answering a creation.", WatchMeter::controlNs);
+        "watch_stream_duration_per_event_seconds", "Writing one event.", WatchMeter::perEventNs);
+    histogram(
+        "control_stream_duration_seconds",
+        "Answering the creation of a watcher.",
+        WatchMeter::controlNs);
     histogram("progress_duration_seconds", "Writing progress.", WatchMeter::progressNs);
   }
 

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 
 /**
  * docs/limits.md says the same as {@link Limits}: it has each constant with its value, and the
- * flags, metrics and errors that it names exist.
+ * flags, metrics and errors that it names exist. A row names its constant in a hidden comment.
  *
  * <pre>
- *   WATCH_RESPONSE_BYTES = 8L << 20        | watch response bytes | 8 MiB, 1/8 of the heap | …
+ *   WATCH_RESPONSE_BYTES = 8L << 20     | size<!--WATCH_RESPONSE_BYTES--> | 8 MiB, 1/8 of the heap
  *   WATCH_RESPONSE_BYTES_HEAP_PART = 8
  * </pre>
  */
@@ -31,6 +31,7 @@ class LimitsTest {
 
   private static final String HEAP_PART = "_HEAP_PART";
   private static final String SECONDS = "_SECONDS";
+  private static final Pattern KEY = Pattern.compile("<!--(\\w+)-->");
   private static final Pattern QUOTED = Pattern.compile("`([^`]+)`");
 
   /** A row of the page without its first column. */
@@ -42,31 +43,26 @@ class LimitsTest {
     Map<String, Row> rows = new TreeMap<>();
     String page = Sources.read(Sources.root().resolve("docs/limits.md"));
     for (String line : page.lines().toList()) {
-      String[] cells = line.split("\\|", -1);
-      if (cells.length == 7 && !cells[1].isBlank() && !cells[1].startsWith("---")) {
-        rows.put(
-            cells[1].strip(),
-            new Row(cells[2].strip(), cells[3].strip(), cells[4].strip(), cells[5].strip()));
+      Matcher key = KEY.matcher(line);
+      if (key.find()) {
+        String[] cells = line.split("\\|", -1);
+        String[] value = cells[2].strip().split("; ", 2);
+        String flag = value.length > 1 ? value[1] : "";
+        rows.put(key.group(1), new Row(value[0], flag, cells[3], cells[4]));
       }
     }
-    rows.remove("limit");
     return rows;
   }
 
-  /** Returns the name and the value of each limit in the words of the page. */
+  /** Returns the value of each limit in the words of the page, by its key. */
   private static Map<String, String> limits() throws IllegalAccessException {
     Map<String, String> limits = new TreeMap<>();
     for (Field field : Limits.class.getFields()) {
       String name = field.getName();
       long number = ((Number) field.get(null)).longValue();
       boolean part = name.endsWith(HEAP_PART);
-      String label =
-          name.replace(HEAP_PART, "")
-              .replace(SECONDS, "")
-              .toLowerCase(Locale.ROOT)
-              .replace('_', ' ');
       limits.merge(
-          label,
+          name.replace(HEAP_PART, ""),
           part ? "1/" + number + " of the heap" : shown(name, number),
           (size, share) -> size + ", " + share);
     }
@@ -99,7 +95,10 @@ class LimitsTest {
             assertThat(flag).as(name).isNotNull();
             long value = Long.parseLong(flag.defaultValue());
             String size = row.value().split(", 1/", 2)[0];
-            assertThat(size).as(name).isIn(shown("", value), shown("_BYTES", value));
+            // A limit that is only a part of the heap has no default size.
+            assertThat(size.startsWith("1/") ? "0" : size)
+                .as(name)
+                .isIn(shown("", value), shown("_BYTES", value));
           }
         });
   }

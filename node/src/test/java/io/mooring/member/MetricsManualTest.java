@@ -1,0 +1,151 @@
+package io.mooring.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmResponse;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.etcdserverpb.MemberAddRequest;
+import io.mooring.api.etcdserverpb.MemberAddResponse;
+import io.mooring.api.etcdserverpb.MemberPromoteRequest;
+import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.Sources;
+import io.mooring.testing.TestNode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Writes docs/metrics.md from the metrics page of a member, and checks that it is up to date. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class) // the page is rewritten before it is read
+class MetricsManualTest {
+
+  private static final Path MANUAL = Sources.root().resolve("docs/metrics.md");
+
+  private static final String TEMPLATE =
+      """
+      # Metrics
+
+      [monitoring.md](monitoring.md) shows how to collect them. Labels stand in braces. A metric
+      appears once it has a series: those of peers in a cluster, those of DNS with `--listen-dns`.
+      The Prometheus library adds `jvm_*` and `process_*`.
+
+      `mvn -Dfast verify -Dtest=MetricsManualTest -Dmetrics.rewrite=true` writes this page.
+
+      ## Mooring's own
+
+      %s
+      ## With etcd's names
+
+      %s""";
+
+  private static final Pattern FAMILY = Pattern.compile("# HELP (\\w+) (.*)\n# TYPE \\w+ (\\w+)\n");
+  private static final Pattern LABEL = Pattern.compile("(\\w+)=\"[^\"]*\"");
+  private static final Pattern NAME_IN_SOURCE = Pattern.compile("\"((?:mooring|etcd)_\\w+)\"");
+
+  @Test
+  @Order(1)
+  void theManualIsUpToDate(@TempDir Path directory) throws IOException {
+    String page = pageWithAllSeries(directory);
+    String manual =
+        TEMPLATE.formatted(table(page, "mooring_.*"), table(page, "(?!mooring_|jvm_|process_).*"));
+    if (Boolean.getBoolean("metrics.rewrite")) {
+      Files.writeString(MANUAL, manual);
+    }
+    assertThat(Sources.read(MANUAL)).as("write it with -Dmetrics.rewrite=true").isEqualTo(manual);
+  }
+
+  /** The page omits a metric without a series, so a new one could escape the test above. */
+  @Test
+  void theManualHasEveryNameOfTheSources() {
+    List<String> names =
+        Sources.javaFiles().stream()
+            .filter(file -> Sources.name(file).startsWith("node/src/main/"))
+            .flatMap(file -> NAME_IN_SOURCE.matcher(Sources.read(file)).results())
+            .map(name -> "| `" + name.group(1))
+            .toList();
+    assertThat(names).isNotEmpty();
+    assertThat(Sources.read(MANUAL)).as("add a series in pageWithAllSeries").contains(names);
+  }
+
+  /** Returns the page of a member with DNS, TLS, a peer, a failed promotion and an alarm. */
+  private static String pageWithAllSeries(Path directory) throws IOException {
+    try (ServerSocket silentPeer = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+        TestNode node =
+            TestNode.start(
+                directory.resolve("m"),
+                "memory",
+                "--metrics=extensive",
+                "--listen-dns=127.0.0.1:0",
+                "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0",
+                "--auto-tls");
+        RawClient client = new RawClient(node.clientPort())) {
+      MemberAddRequest.Builder add = MemberAddRequest.newBuilder().setIsLearner(true);
+      add.addPeerURLs("http://127.0.0.1:" + silentPeer.getLocalPort());
+      MemberAddResponse added =
+          client
+              .call(
+                  "etcdserverpb.Cluster/MemberAdd",
+                  add.build(),
+                  MemberAddResponse.getDefaultInstance())
+              .message();
+      client.call(
+          "etcdserverpb.Cluster/MemberPromote",
+          MemberPromoteRequest.newBuilder().setID(added.getMember().getID()).build(),
+          MemberPromoteResponse.getDefaultInstance());
+      client.call(
+          "etcdserverpb.Maintenance/Alarm",
+          AlarmRequest.newBuilder()
+              .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+              .setMemberID(added.getHeader().getMemberId())
+              .setAlarm(AlarmType.CORRUPT)
+              .build(),
+          AlarmResponse.getDefaultInstance());
+      MetricsPage.get(node.clientPort(), "/readyz");
+      // The network learns of the new member after the reply.
+      return await()
+          .pollDelay(Duration.ZERO)
+          .until(
+              () -> MetricsPage.get(node.clientPort(), "/metrics"), page -> page.contains("{To="));
+    }
+  }
+
+  private static String table(String page, String names) {
+    return FAMILY
+        .matcher(page)
+        .results()
+        .filter(family -> family.group(1).matches(names))
+        .map(
+            family -> {
+              String series = page.substring(family.end(), page.indexOf('\n', family.end()));
+              return "| `%s%s` | %s | %s |\n"
+                  .formatted(family.group(1), labels(series), family.group(3), family.group(2));
+            })
+        .sorted()
+        .collect(Collectors.joining("", "| metric | type | meaning |\n|---|---|---|\n", ""));
+  }
+
+  private static String labels(String series) {
+    List<String> names =
+        LABEL
+            .matcher(series)
+            .results()
+            .map(label -> label.group(1))
+            .filter(name -> !name.equals("le"))
+            .toList();
+    return names.isEmpty() ? "" : "{" + String.join(",", names) + "}";
+  }
+}
