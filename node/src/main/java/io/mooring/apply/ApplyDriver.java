@@ -92,6 +92,20 @@ public final class ApplyDriver implements Applier {
   /** How long a deferred read of a reply may hold back the physical removal of old revisions. */
   private static final long DEFERRED_PIN_NS = 30_000_000_000L;
 
+  /**
+   * The limits of a driver, and the threads that work for it.
+   *
+   * @param slowNs duration above which a command is logged and counted as slow; most such commands
+   *     delete very many keys
+   * @param resources a small heap lowers what a batch collects for watchers
+   * @param prefetchThreads see {@link Prefetcher}
+   */
+  public record Settings(
+      long slowNs,
+      Resources resources,
+      Executor prefetchThreads,
+      LargeDeleteDriver.Config largeDeletes) {}
+
   /** A membership change that the open batch has applied. */
   private record ConfigurationChange(long index, boolean accepted, Membership now) {}
 
@@ -108,22 +122,20 @@ public final class ApplyDriver implements Applier {
   private final List<EventSink> eventSinks = new CopyOnWriteArrayList<>();
   private final List<LeaseSink> leaseSinks = new CopyOnWriteArrayList<>();
 
-  private final EffectsRecorder effects = new EffectsRecorder();
+  private final EffectsRecorder effects;
   private final ReplyBatch replies = new ReplyBatch();
   private final ApplyMeter meter = new ApplyMeter();
   private final List<ConfigurationChange> configurationChanges = new ArrayList<>();
   private final CompactionWaiters compactionWaiters = new CompactionWaiters();
   private final LargeDeleteDriver largeDeletes;
-  private Prefetcher prefetcher = new Prefetcher(task -> {});
+  private final Prefetcher prefetcher;
+  private final long slowNs;
 
   private @Nullable WriteBatch batch;
   private int batchEntries;
   private long batchBytes;
   private boolean maintaining;
   private boolean stopped;
-
-  /** See {@link #warnAbove}; etcd's default. */
-  private volatile long slowNs = 100_000_000;
 
   private volatile View view;
 
@@ -134,6 +146,7 @@ public final class ApplyDriver implements Applier {
    * @param pins the engine's pins, for replies that are read after the command
    */
   public ApplyDriver(
+      Settings settings,
       Loop loop,
       MvccEngine engine,
       PinRegistry pins,
@@ -144,7 +157,11 @@ public final class ApplyDriver implements Applier {
     this.pins = pins;
     this.listener = listener;
     this.fatal = fatal;
-    largeDeletes = new LargeDeleteDriver(loop, new LargeDeleteWriter(), fatal);
+    slowNs = settings.slowNs();
+    effects = new EffectsRecorder(settings.resources());
+    prefetcher = new Prefetcher(settings.prefetchThreads());
+    largeDeletes =
+        new LargeDeleteDriver(settings.largeDeletes(), loop, new LargeDeleteWriter(), fatal);
     machine = Machine.restore(engine);
     view = machine.view(engine);
     mailbox = new Mailbox<>(loop, MAILBOX_CAPACITY, this::receive);
@@ -155,32 +172,6 @@ public final class ApplyDriver implements Applier {
    */
   public void start() {
     loop.execute(() -> guarded(this::scheduleMaintenance));
-  }
-
-  /**
-   * Sets the duration above which a command is logged and counted as slow. Most of them delete very
-   * many keys. Any thread.
-   */
-  public void warnAbove(long durationNs) {
-    slowNs = durationNs;
-  }
-
-  /** Sets the threads of the {@link Prefetcher}; without them nothing is read ahead. Any thread. */
-  public void prefetchOn(Executor threads) {
-    loop.execute(() -> prefetcher = new Prefetcher(threads));
-  }
-
-  /**
-   * See {@link LargeDeleteDriver#enable}. Without this call the apply thread deletes any number of
-   * keys itself. Any thread.
-   */
-  public void runLargeDeletesOn(Loop deleteLoop, int minKeys, long maxPreviewBytes) {
-    loop.execute(() -> largeDeletes.enable(deleteLoop, minKeys, maxPreviewBytes));
-  }
-
-  /** Lowers what a batch collects for watchers if the heap is small. Any thread. */
-  public void fitInto(Resources resources) {
-    loop.execute(() -> effects.fitInto(resources));
   }
 
   /** Returns the newest view. Any thread. */

@@ -96,7 +96,7 @@ public final class ApplyMeter {
     return durations(Command.BodyCase.EXPIRE_LEASES).succeeded().sum();
   }
 
-  /** Returns the number of commands that took longer than {@link ApplyDriver#warnAbove}. */
+  /** Returns the number of commands that took longer than {@link ApplyDriver.Settings#slowNs}. */
   public long slow() {
     return slow.sum();
   }

@@ -19,7 +19,7 @@ final class EffectsRecorder implements Effects {
   private static final int PREVIOUS_BYTES_HEAP_PART = 32;
 
   /** Bytes of previous values after which a batch collects no more of them. */
-  private long maxPreviousBytes = MAX_PREVIOUS_BYTES;
+  private final long maxPreviousBytes;
 
   private List<RevisionEvents> revisions = new ArrayList<>();
   private List<ChangeEvent> current = new ArrayList<>();
@@ -29,6 +29,10 @@ final class EffectsRecorder implements Effects {
   private long previousBytes;
   private long changeBytes;
   private volatile TokenSink tokens = (index, token, authRevision) -> {};
+
+  EffectsRecorder(Resources resources) {
+    maxPreviousBytes = resources.smaller(MAX_PREVIOUS_BYTES, PREVIOUS_BYTES_HEAP_PART);
+  }
 
   /**
    * Begins a batch.
@@ -66,11 +70,6 @@ final class EffectsRecorder implements Effects {
     LeaseDelta delta = new LeaseDelta(leaseChanges, appliedIndex);
     leaseChanges = new ArrayList<>();
     return delta;
-  }
-
-  /** Lowers the limit of previous values for a small heap. */
-  void fitInto(Resources resources) {
-    maxPreviousBytes = resources.smaller(MAX_PREVIOUS_BYTES, PREVIOUS_BYTES_HEAP_PART);
   }
 
   @Override

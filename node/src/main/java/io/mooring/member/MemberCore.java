@@ -6,6 +6,7 @@ import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
 import io.mooring.apply.ApplyDriver;
+import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
@@ -93,14 +94,9 @@ public final class MemberCore {
             storage.engineName());
     quota = storage.quota(config.limits().quotaBytes());
     raft = new RaftVerticle(fatal, this::build);
-    apply = new ApplyDriver(loops.apply(), storage.engine(), storage.pins(), raft, fatal);
-    apply.prefetchOn(loops.prefetch());
-    apply.runLargeDeletesOn(
-        loops.delete(),
-        Limits.LARGE_DELETE_KEYS,
-        host.resources().smaller(Limits.LARGE_DELETE_BYTES, Limits.LARGE_DELETE_BYTES_HEAP_PART));
-    apply.fitInto(host.resources());
-    apply.warnAbove(config.logs().slow().applyNs());
+    apply =
+        new ApplyDriver(
+            applySettings(), loops.apply(), storage.engine(), storage.pins(), raft, fatal);
     capacity =
         new ClusterCapacity(
             info.memberId(), host.resources().ofHeap(Limits.REVISION_BYTES_HEAP_PART), apply::view);
@@ -118,6 +114,16 @@ public final class MemberCore {
     StoreMetrics.registerDisk(metrics, disk::freeBytes, disk::isNearlyFull);
     ApplyMetrics.register(metrics, apply);
     LeaseMetrics.registerApplied(metrics, apply);
+  }
+
+  private ApplyDriver.Settings applySettings() {
+    long maxPreviewBytes =
+        host.resources().smaller(Limits.LARGE_DELETE_BYTES, Limits.LARGE_DELETE_BYTES_HEAP_PART);
+    return new ApplyDriver.Settings(
+        config.logs().slow().applyNs(),
+        host.resources(),
+        loops.prefetch(),
+        new LargeDeleteDriver.Config(loops.delete(), Limits.LARGE_DELETE_KEYS, maxPreviewBytes));
   }
 
   /** What this member has on its disks. Asked only after {@link #start}. */

@@ -5,6 +5,9 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.apply.largedelete.LargeDeleteDriver;
+import io.mooring.base.Limits;
+import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.Commands;
@@ -15,6 +18,7 @@ import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Committed;
 import io.mooring.raft.core.Entry;
 import io.mooring.simulated.SimScheduler;
+import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -28,8 +32,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplyFixture {
 
+  /** Heap for the writes that are applied during a large delete. */
+  static final int PREVIEW_BYTES = 1 << 20;
+
   public final SimScheduler scheduler = new SimScheduler(1);
   final Loop applyLoop = scheduler.loop("apply");
+  final SimLoop deleteLoop = scheduler.loop("delete");
   final Loop client = scheduler.loop("client");
   public final PinRegistry pins = new PinRegistry();
   public final MvccEngine engine;
@@ -43,13 +51,28 @@ public final class ApplyFixture {
 
   private final List<Entry> entries = new ArrayList<>();
   private final List<@Nullable Reply<Outcome>> replies = new ArrayList<>();
+  private final ApplyDriver.Settings settings;
   private long nextIndex = 1;
 
   public ApplyFixture(Path directory) {
+    this(directory, Limits.LARGE_DELETE_KEYS);
+  }
+
+  ApplyFixture(Path directory, int largeDeleteKeys) {
+    settings = settings(deleteLoop, largeDeleteKeys);
     engine =
         new MemoryEngineProvider()
             .open(EngineConfig.of(directory, ApplyFixture::engineFailed, pins));
     driver = newDriver();
+  }
+
+  /** Returns settings with which the apply thread itself does the prefetching. */
+  public static ApplyDriver.Settings settings(Loop deleteLoop, int largeDeleteKeys) {
+    return new ApplyDriver.Settings(
+        100_000_000,
+        Resources.PROCESS,
+        Runnable::run,
+        new LargeDeleteDriver.Config(deleteLoop, largeDeleteKeys, PREVIEW_BYTES));
   }
 
   /** Returns a driver that restores its state from the engine. */
@@ -71,7 +94,12 @@ public final class ApplyFixture {
           }
         };
     return new ApplyDriver(
-        applyLoop, appliedTo, pins, listener, (where, cause) -> fatals.add(where + ": " + cause));
+        settings,
+        applyLoop,
+        appliedTo,
+        pins,
+        listener,
+        (where, cause) -> fatals.add(where + ": " + cause));
   }
 
   /** Adds an entry with a waiting caller to the next {@link #send}. */

@@ -41,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeDeleteTest {
 
   private static final int KEYS = 10;
-  private static final int LARGE_DELETE_BYTES = 1 << 20;
 
   /** The revision after two ranges of {@link #KEYS} have been filled. */
   private static final long FILLED = 1 + 2 * KEYS;
@@ -52,9 +51,8 @@ class LargeDeleteTest {
 
   @BeforeEach
   void fill() {
-    fixture = new ApplyFixture(directory);
-    background = fixture.scheduler.loop("delete");
-    fixture.driver.runLargeDeletesOn(background, KEYS, LARGE_DELETE_BYTES);
+    fixture = new ApplyFixture(directory, KEYS);
+    background = fixture.deleteLoop;
     for (int i = 0; i < KEYS; i++) {
       fixture.add(put("a/" + i, "v"));
       fixture.add(put("b/" + i, "v"));
@@ -231,7 +229,7 @@ class LargeDeleteTest {
   @Covers("R28")
   void writesWaitWhenThePreviewIsFull() {
     fixture.add(deletePrefix("a/"));
-    Future<Outcome> large = fixture.add(put("c", new byte[LARGE_DELETE_BYTES], 0));
+    Future<Outcome> large = fixture.add(put("c", new byte[ApplyFixture.PREVIEW_BYTES], 0));
     Future<Outcome> next = fixture.add(put("d", "v"));
     fixture.run();
     assertThat(large.isComplete()).isTrue();

@@ -43,7 +43,6 @@ class PrefetcherTest {
                   default -> method.invoke(member.engine, arguments);
                 });
     member.driver = member.newDriver(engine);
-    member.driver.prefetchOn(Runnable::run);
   }
 
   private Snapshot recording(Snapshot real) {

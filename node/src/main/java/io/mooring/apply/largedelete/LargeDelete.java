@@ -3,9 +3,9 @@ package io.mooring.apply.largedelete;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.apply.largedelete.LargeDeleteDriver.Config;
 import io.mooring.base.Check;
 import io.mooring.eventloop.FatalHandler;
-import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Effects;
@@ -39,15 +39,6 @@ final class LargeDelete {
 
   /** Estimated heap size of an entry without its data. */
   private static final int ENTRY_BYTES = 100;
-
-  /**
-   * The thread and the size threshold of large deletes.
-   *
-   * @param loop a loop whose tasks may block
-   * @param minKeys 1 or more
-   * @param maxPreviewBytes heap for the entries of the preview; further ones wait
-   */
-  record Config(Loop loop, int minKeys, long maxPreviewBytes) {}
 
   /** Receives the results, on the apply thread. */
   interface Listener {

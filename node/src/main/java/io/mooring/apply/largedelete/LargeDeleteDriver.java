@@ -3,7 +3,6 @@ package io.mooring.apply.largedelete;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.WriteBatch;
-import io.mooring.base.Check;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
@@ -29,6 +28,15 @@ public final class LargeDeleteDriver {
    * preview. Otherwise a stream of them would leave the real machine further and further behind.
    */
   public static final int MAX_DELETES = 16;
+
+  /**
+   * Which deletes are large, and where they run.
+   *
+   * @param loop a loop whose tasks may block, and that does nothing else
+   * @param minKeys number of keys from which a delete is large, 1 or more
+   * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
+   */
+  public record Config(Loop loop, int minKeys, long maxPreviewBytes) {}
 
   /** The owner of machine, engine and batch. Called on the apply thread. */
   public interface Writer {
@@ -59,6 +67,7 @@ public final class LargeDeleteDriver {
     void previewEnded(Machine real, MvccEngine engine);
   }
 
+  private final Config config;
   private final Loop loop;
   private final Writer writer;
   private final FatalHandler fatal;
@@ -72,29 +81,18 @@ public final class LargeDeleteDriver {
   /** Reads that wait for the real engine; later entries do not wait for them. */
   private final List<Runnable> reads = new ArrayList<>();
 
-  private LargeDelete.@Nullable Config config;
   private @Nullable LargeDelete running;
 
   /**
-   * Creates a driver for which no delete is large, until {@link #enable} is called.
+   * Creates an idle driver.
    *
    * @param loop the apply loop
    */
-  public LargeDeleteDriver(Loop loop, Writer writer, FatalHandler fatal) {
+  public LargeDeleteDriver(Config config, Loop loop, Writer writer, FatalHandler fatal) {
+    this.config = config;
     this.loop = loop;
     this.writer = writer;
     this.fatal = fatal;
-  }
-
-  /**
-   * Sets which deletes are large, and where they run.
-   *
-   * @param deleteLoop a loop whose tasks may block, and that does nothing else
-   * @param minKeys number of keys from which a delete is large, 1 or more
-   * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
-   */
-  public void enable(Loop deleteLoop, int minKeys, long maxPreviewBytes) {
-    config = new LargeDelete.Config(deleteLoop, minKeys, maxPreviewBytes);
   }
 
   /** Whether the writer works on a preview. */
@@ -114,7 +112,7 @@ public final class LargeDeleteDriver {
 
   /** Returns what makes a command a large delete; nothing for all other commands. */
   public List<DeleteTarget> targetsOf(Command command, Machine machine, WriteBatch open) {
-    return config == null ? List.of() : machine.largeDeletes(command, open, config.minKeys());
+    return machine.largeDeletes(command, open, config.minKeys());
   }
 
   /** Reports an entry without targets, which the writer has applied. */
@@ -171,7 +169,7 @@ public final class LargeDeleteDriver {
     RangeTombstoneEngine preview = new RangeTombstoneEngine(engine);
     LargeDelete delete =
         new LargeDelete(
-            Check.present(config, "a large delete without a thread"),
+            config,
             step -> loop.execute(() -> writer.runGuarded(step)),
             fatal,
             machine,

@@ -13,6 +13,7 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
+import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
 import io.mooring.base.Resources;
@@ -148,9 +149,12 @@ final class RunningMember implements AppliedListener, RaftTransport, SnapshotSer
     world.trace.note("member %d starts", member.id);
     usualDisk();
     MvccEngine engine = openStores();
-    apply = new ApplyDriver(applyLoop, engine, pins, this, this::fatal);
     // In most lives one key is large already. About twenty writes are applied while it is deleted.
-    apply.runLargeDeletesOn(deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, 10_000);
+    LargeDeleteDriver.Config largeDeletes =
+        new LargeDeleteDriver.Config(deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, 10_000);
+    ApplyDriver.Settings applySettings =
+        new ApplyDriver.Settings(100 * Settings.MS, Resources.PROCESS, task -> {}, largeDeletes);
+    apply = new ApplyDriver(applySettings, applyLoop, engine, pins, this, this::fatal);
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     world.reference.published(member.id, apply.view());
     world.reference.content(member.id, apply.view());
