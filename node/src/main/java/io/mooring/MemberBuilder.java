@@ -3,8 +3,8 @@ package io.mooring;
 import io.mooring.base.Resources;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.ConfigException;
-import io.mooring.config.GuestSettings;
-import io.mooring.member.GuestMember;
+import io.mooring.config.EmbeddedSettings;
+import io.mooring.member.EmbeddedMember;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -309,7 +309,7 @@ public final class MemberBuilder {
    */
   public MemberConfig build() {
     return new MemberConfig(
-        copy(), GuestMember.settings(flags), GuestMember.resources(memoryBytes, eventLoops));
+        copy(), EmbeddedMember.settings(flags), EmbeddedMember.resources(memoryBytes, eventLoops));
   }
 
   /**
@@ -362,7 +362,7 @@ public final class MemberBuilder {
 
   static String checkName(String flag) {
     try {
-      GuestSettings.checkName(Objects.requireNonNull(flag, "flag"));
+      EmbeddedSettings.checkName(Objects.requireNonNull(flag, "flag"));
       return flag;
     } catch (ConfigException e) {
       throw new IllegalArgumentException(e.getMessage());
@@ -380,10 +380,10 @@ public final class MemberBuilder {
     return onFatal != null;
   }
 
-  GuestMember.Listener listener() {
-    return new GuestMember.Listener() {
+  EmbeddedMember.Listener listener() {
+    return new EmbeddedMember.Listener() {
       @Override
-      public void failed(GuestMember.Fault fault) {
+      public void failed(EmbeddedMember.Fault fault) {
         if (onFatal != null) {
           onFatal.accept(MemberException.of(fault));
         }

@@ -1,8 +1,8 @@
 package io.mooring;
 
 import io.mooring.base.Resources;
-import io.mooring.config.GuestSettings;
-import io.mooring.member.GuestMember;
+import io.mooring.config.EmbeddedSettings;
+import io.mooring.member.EmbeddedMember;
 
 /**
  * The checked settings of a member, made by {@link MemberBuilder#build}. Any number of members may
@@ -11,11 +11,11 @@ import io.mooring.member.GuestMember;
 public final class MemberConfig {
 
   private final MemberBuilder given;
-  private final GuestSettings settings;
+  private final EmbeddedSettings settings;
   private final Resources resources;
 
   /** Takes a builder that nobody else has. */
-  MemberConfig(MemberBuilder given, GuestSettings settings, Resources resources) {
+  MemberConfig(MemberBuilder given, EmbeddedSettings settings, Resources resources) {
     this.given = given;
     this.settings = settings;
     this.resources = resources;
@@ -64,8 +64,8 @@ public final class MemberConfig {
     return given.handlesFaults();
   }
 
-  GuestMember newMember() {
-    return new GuestMember(settings, resources, given.listener());
+  EmbeddedMember newMember() {
+    return new EmbeddedMember(settings, resources, given.listener());
   }
 
   /** Names the member, and none of its settings: some are secrets. */

@@ -1,6 +1,6 @@
 package io.mooring;
 
-import io.mooring.member.GuestMember;
+import io.mooring.member.EmbeddedMember;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +15,7 @@ public final class MemberException extends RuntimeException {
     super(message, cause);
   }
 
-  static MemberException of(GuestMember.Fault fault) {
+  static MemberException of(EmbeddedMember.Fault fault) {
     return new MemberException(fault.reason().text(), fault.cause());
   }
 }

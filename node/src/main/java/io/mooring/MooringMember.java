@@ -2,7 +2,7 @@ package io.mooring;
 
 import io.mooring.base.StartException;
 import io.mooring.config.ConfigException;
-import io.mooring.member.GuestMember;
+import io.mooring.member.EmbeddedMember;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class MooringMember implements AutoCloseable {
 
   private final MemberConfig config;
-  private final GuestMember member;
+  private final EmbeddedMember member;
   private final AtomicBoolean faultThrown = new AtomicBoolean();
 
   private MooringMember(MemberConfig config) {
@@ -224,7 +224,7 @@ public final class MooringMember implements AutoCloseable {
     } catch (RuntimeException e) {
       failure = e;
     }
-    GuestMember.Fault fault = member.fault();
+    EmbeddedMember.Fault fault = member.fault();
     boolean unreported = failure != null || !config.handlesFaults();
     if (fault != null && unreported && faultThrown.compareAndSet(false, true)) {
       throw MemberException.of(fault);

@@ -1,6 +1,7 @@
 /**
- * What every package of a member may use: the table of limits, the member's share of heap and
- * processors, assertions, histograms, the rules for URLs, and the buffer that encodes responses.
+ * What every package of a member may use: the table of limits, the member's identity, its share of
+ * heap and processors, assertions, histograms, the rules for URLs, and the buffer that encodes
+ * responses.
  *
  * <p>This package has no threads; each class states which threads may call it.
  *

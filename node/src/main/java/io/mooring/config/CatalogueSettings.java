@@ -2,9 +2,9 @@ package io.mooring.config;
 
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
+import io.mooring.catalogue.Layout;
+import io.mooring.catalogue.Source;
 import io.mooring.client.internal.RegistryKeys;
-import io.mooring.registry.Layout;
-import io.mooring.registry.Source;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

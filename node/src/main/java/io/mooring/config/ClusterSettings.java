@@ -1,7 +1,7 @@
 package io.mooring.config;
 
 import io.mooring.config.NodeConfig.Cluster;
-import io.mooring.config.NodeConfig.Registry;
+import io.mooring.config.NodeConfig.Discovery;
 import io.mooring.config.NodeConfig.Srv;
 import io.mooring.config.NodeConfig.Urls;
 import java.net.URI;
@@ -16,9 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads where a first start finds the members of its cluster: in a list, in DNS or in a registry.
- */
+/** Reads where a first start finds the members of its cluster: in a list, in DNS or by a token. */
 final class ClusterSettings {
 
   /** etcd's default of initial-cluster. It takes this text for "not set" even if a user sets it. */
@@ -73,9 +71,9 @@ final class ClusterSettings {
     boolean existing = state.oneOf(List.of("new", "existing")).equals("existing");
     String token = settings.get("initial-cluster-token").value();
     try {
-      Registry registry = registry();
+      Discovery discovery = discovery();
       return new Cluster(
-          members(urls), registry == null ? token : registry.token(), existing, srv(), registry);
+          members(urls), discovery == null ? token : discovery.token(), existing, srv(), discovery);
     } catch (ConfigException e) {
       if (!Files.isDirectory(dataDir.resolve("member"))) {
         throw e;
@@ -139,7 +137,7 @@ final class ClusterSettings {
     return new Srv(domain.text(), settings.get("discovery-srv-name").text());
   }
 
-  private @Nullable Registry registry() {
+  private @Nullable Discovery discovery() {
     Setting endpoints = settings.get("discovery-endpoints");
     Setting token = settings.get("discovery-token");
     if (endpoints.list().isEmpty() && token.value().isEmpty()) {
@@ -169,7 +167,7 @@ final class ClusterSettings {
         options.put(option, value);
       }
     }
-    return new Registry(
+    return new Discovery(
         token.value(),
         Map.copyOf(options),
         settings.get("discovery-request-timeout").durationOrDefaultNs());

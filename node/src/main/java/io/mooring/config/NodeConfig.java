@@ -164,7 +164,7 @@ public record NodeConfig(
       String token,
       boolean existing,
       @Nullable Srv srv,
-      @Nullable Registry registry) {}
+      @Nullable Discovery discovery) {}
 
   /**
    * Service records of DNS.
@@ -181,7 +181,7 @@ public record NodeConfig(
    * @param options of the connection, by the names that etcdctl has for them
    * @param timeoutNs time for a request
    */
-  public record Registry(String token, Map<String, String> options, long timeoutNs) {}
+  public record Discovery(String token, Map<String, String> options, long timeoutNs) {}
 
   /** Returns these settings with other members at the first start. */
   public NodeConfig withMembers(Map<String, List<URI>> members) {

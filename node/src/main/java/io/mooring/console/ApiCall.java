@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.DecodeException;

@@ -1,7 +1,7 @@
 package io.mooring.console;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.service.Credentials;
+import io.mooring.service.call.Credentials;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Map;

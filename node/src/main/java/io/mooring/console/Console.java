@@ -1,12 +1,12 @@
 package io.mooring.console;
 
+import io.mooring.base.MemberInfo;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
-import io.mooring.service.AccessControl;
-import io.mooring.service.MemberInfo;
 import io.mooring.service.ServiceFactory;
+import io.mooring.service.call.AccessControl;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;

@@ -1,10 +1,10 @@
 package io.mooring.console;
 
+import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.net.dns.DnsServer;
-import io.mooring.registry.CatalogueReader;
-import io.mooring.registry.Selection;
-import io.mooring.registry.Service;
-import io.mooring.service.CatalogueService;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;

@@ -2,7 +2,7 @@ package io.mooring.console;
 
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.raft.Consensus;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;

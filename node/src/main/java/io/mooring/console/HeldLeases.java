@@ -3,7 +3,7 @@ package io.mooring.console;
 import io.mooring.api.error.EtcdError;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.raft.Consensus;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -5,7 +5,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

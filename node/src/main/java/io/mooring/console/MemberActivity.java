@@ -1,9 +1,9 @@
 package io.mooring.console;
 
 import com.google.protobuf.ByteString;
+import io.mooring.diagnostics.SlowRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.service.SlowRequest;
 import io.mooring.watch.LaggingStream;
 import io.mooring.watch.WatchHub;
 import io.vertx.core.Future;

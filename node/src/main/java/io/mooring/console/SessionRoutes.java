@@ -1,10 +1,10 @@
 package io.mooring.console;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.MemberInfo;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
-import io.mooring.service.MemberInfo;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 

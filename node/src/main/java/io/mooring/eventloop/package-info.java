@@ -2,10 +2,9 @@
  * Event loops: their tasks and timers, the bounded mailboxes between them, and replies that return
  * in batches.
  *
- * <p>Everything else in the project runs on a loop; only this package and the log own threads or
- * use locks.
- *
- * <p>It never knows what its tasks do.
+ * <p>A loop is an event loop of Vert.x, or a thread that may block. Some other packages have
+ * threads of their own, such as the readers; docs/architecture.md lists them all. This package
+ * never knows what its tasks do.
  *
  * <p>Internal: not a supported API.
  */

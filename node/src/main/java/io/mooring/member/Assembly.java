@@ -9,6 +9,7 @@ import io.mooring.auth.Logins;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
+import io.mooring.catalogue.Catalogue;
 import io.mooring.config.CatalogueSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
@@ -27,7 +28,6 @@ import io.mooring.net.http.ClientListener.Traffic;
 import io.mooring.net.http.ClientServer;
 import io.mooring.net.http.OptionalTls;
 import io.mooring.read.Readers;
-import io.mooring.registry.Catalogue;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.time.Instant;
@@ -89,7 +89,7 @@ final class Assembly {
    * @throws RuntimeException when it cannot serve, or after {@link MemberCore#abort}; nothing is
    *     left open
    */
-  Node start() {
+  RunningMember start() {
     try {
       return serve();
     } catch (LinkageError e) {
@@ -103,7 +103,7 @@ final class Assembly {
     }
   }
 
-  private Node serve() {
+  private RunningMember serve() {
     core.start();
 
     Readers readers = Readers.of(core.resources(), Math.max(2, core.resources().processors()));
@@ -150,7 +150,7 @@ final class Assembly {
                 api::handlersOf),
             "listening for clients");
     loops.connections().limit(clients.ports(), core.resources());
-    return new Node(
+    return new RunningMember(
         core, readers, tasks, stopBackground, closeMetrics, logins, catalogue, dns, clients);
   }
 

@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The places at which {@link ControlledMember} comes between a member and its surroundings. Each
+ * The places at which {@code ControlledMember} comes between a member and its surroundings. Each
  * default hands back the real thing, so other members pay nothing for them.
  */
-interface Hooks {
+public interface Hooks {
 
   Hooks NONE = new Hooks() {};
 

@@ -165,7 +165,7 @@ public final class Loops {
   }
 
   /** All event loops. Vert.x does not watch the duration of the tasks that they get this way. */
-  List<Executor> eventLoops() {
+  public List<Executor> eventLoops() {
     List<Executor> all = new ArrayList<>();
     VertxContext.eventLoops(vertx).forEach(all::add);
     return all;
@@ -193,7 +193,7 @@ public final class Loops {
   }
 
   /** The connections of clients. */
-  ClientConnections connections() {
+  public ClientConnections connections() {
     return connections;
   }
 
@@ -220,7 +220,7 @@ public final class Loops {
     return log;
   }
 
-  ThreadLoop files() {
+  public ThreadLoop files() {
     return files;
   }
 

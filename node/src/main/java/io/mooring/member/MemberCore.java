@@ -9,6 +9,7 @@ import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
@@ -31,7 +32,6 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.Recovery;
 import io.mooring.read.ReaderPool;
-import io.mooring.service.MemberInfo;
 import io.mooring.service.ServiceLimits;
 import io.mooring.snapshot.SnapshotService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -241,7 +241,7 @@ public final class MemberCore {
   }
 
   /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
-  void abort() {
+  public void abort() {
     raft.abort();
   }
 
@@ -360,7 +360,7 @@ public final class MemberCore {
   }
 
   /** Free space of the disks that hold log and engine. */
-  DiskSpace disk() {
+  public DiskSpace disk() {
     return disk;
   }
 
@@ -379,7 +379,7 @@ public final class MemberCore {
   }
 
   /** Once started. */
-  RaftDriver raft() {
+  public RaftDriver raft() {
     return raft.driver();
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.registry.Catalogue;
+import io.mooring.catalogue.Catalogue;
 import java.util.function.IntSupplier;
 
 /** The catalogue of services. No series has a service's name, of which there may be very many. */

@@ -2,9 +2,9 @@ package io.mooring.metrics;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.DurationsByResult;
+import io.mooring.diagnostics.ServiceStats;
 import io.mooring.read.Readers;
 import io.mooring.read.ReplyBudget;
-import io.mooring.service.ServiceStats;
 import java.util.List;
 import java.util.Locale;
 

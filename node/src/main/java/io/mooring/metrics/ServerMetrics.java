@@ -1,7 +1,7 @@
 package io.mooring.metrics;
 
+import io.mooring.base.MemberInfo;
 import io.mooring.net.http.ConnectionAcceptor;
-import io.mooring.service.MemberInfo;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;

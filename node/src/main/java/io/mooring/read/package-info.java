@@ -1,6 +1,6 @@
 /**
- * Reads of the key space: single keys, ranges and streamed ranges, each answered from one view and
- * encoded within a budget.
+ * Reads of the store: single keys, ranges, streamed ranges, the keys of leases, and sizes. Each is
+ * answered from one view, and its reply is encoded within a budget.
  *
  * <p>What is in memory is read on the client loop; what may wait for a disk runs on the readers, a
  * small fixed pool of threads with a bounded queue. This package never writes and never waits for

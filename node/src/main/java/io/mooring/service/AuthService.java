@@ -19,6 +19,8 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

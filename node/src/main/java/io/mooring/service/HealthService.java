@@ -8,6 +8,8 @@ import io.mooring.api.health.HealthCheckResponse.ServingStatus;
 import io.mooring.api.health.HealthListRequest;
 import io.mooring.api.health.HealthListResponse;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Future;
 
 /**

@@ -8,6 +8,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.mvcc.RangeQuery;
@@ -16,6 +17,9 @@ import io.mooring.machine.mvcc.Validation;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.read.StreamedRange;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
 
@@ -84,7 +88,7 @@ public final class KvService {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    stats.txns.increment();
+    stats.countTxn();
     return TxnShape.readOnly(request)
         ? readOnlyTxn(context, request)
         : write(context, Command.newBuilder().setTxn(request));
@@ -96,7 +100,7 @@ public final class KvService {
         .compose(
             view -> readOnlyTxn(context, request, view, beganNs),
             noView -> {
-              stats.readOnlyTxns.record(false, context.loop().nowNs() - beganNs);
+              stats.readOnlyTxns().record(false, context.loop().nowNs() - beganNs);
               return Future.failedFuture(noView);
             });
   }
@@ -109,8 +113,8 @@ public final class KvService {
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
-              stats.readOnlyTxns.record(reply.succeeded(), nowNs - beganNs);
-              stats.slow.txn(request, nowNs - beganNs, nowNs - readNs, reply);
+              stats.readOnlyTxns().record(reply.succeeded(), nowNs - beganNs);
+              stats.slow().txn(request, nowNs - beganNs, nowNs - readNs, reply);
             });
   }
 
@@ -131,13 +135,13 @@ public final class KvService {
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    stats.ranges.increment();
+    stats.countRange();
     long beganNs = context.loop().nowNs();
     return view(context, request.getSerializable(), () -> Access.of(request))
         .compose(
             view -> range(context, request, view, beganNs),
             noView -> {
-              stats.rangeRequests.record(false, context.loop().nowNs() - beganNs);
+              stats.rangeRequests().record(false, context.loop().nowNs() - beganNs);
               return Future.failedFuture(noView);
             });
   }
@@ -150,9 +154,9 @@ public final class KvService {
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
-              stats.scans.record(reply.succeeded(), nowNs - readNs);
-              stats.rangeRequests.record(reply.succeeded(), nowNs - beganNs);
-              stats.slow.range(request, nowNs - beganNs, nowNs - readNs, reply);
+              stats.scans().record(reply.succeeded(), nowNs - readNs);
+              stats.rangeRequests().record(reply.succeeded(), nowNs - beganNs);
+              stats.slow().range(request, nowNs - beganNs, nowNs - readNs, reply);
             });
   }
 
@@ -163,7 +167,7 @@ public final class KvService {
       replies.fail(refusal);
       return;
     }
-    stats.ranges.increment();
+    stats.countRange();
     view(context, request.getSerializable(), () -> Access.of(request))
         .compose(
             view ->

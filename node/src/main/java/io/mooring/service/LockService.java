@@ -7,6 +7,10 @@ import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.api.v3lockpb.UnlockResponse;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.ReplyStream;
+import io.mooring.service.local.KeyQueue;
+import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 
 /**

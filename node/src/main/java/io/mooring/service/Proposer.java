@@ -6,6 +6,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
+import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.ClientWrite;
@@ -13,6 +14,8 @@ import io.mooring.raft.Consensus;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.function.Function;
@@ -95,7 +98,7 @@ public final class Proposer {
     if (context.isAbandoned()) { // while its token was checked
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
     }
-    stats.proposalsBegun.increment();
+    stats.proposalBegan();
     Write write = new Write(context, built);
     return admission.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
   }
@@ -124,7 +127,7 @@ public final class Proposer {
       boolean success = result.succeeded() && result.result().refusal() == null;
       long tookNs = call.loop().nowNs() - beganNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
-      stats.slow.write(command, tookNs, this, result);
+      stats.slow().write(command, tookNs, this, result);
       return outcomeOf(result);
     }
   }
@@ -151,10 +154,10 @@ public final class Proposer {
   }
 
   private Future<Outcome> outcomeOf(AsyncResult<Outcome> result) {
-    stats.proposalsEnded.increment();
+    stats.proposalEnded();
     Outcome outcome = result.result();
     if (outcome == null) {
-      stats.proposalsFailed.increment();
+      stats.proposalFailed();
       return Future.failedFuture(result.cause());
     }
     WireError refusal = outcome.refusal();

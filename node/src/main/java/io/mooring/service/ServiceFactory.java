@@ -7,6 +7,12 @@ import io.mooring.apply.EventSink;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.Tokens;
 import io.mooring.backup.StoreScans;
+import io.mooring.base.MemberInfo;
+import io.mooring.catalogue.ControlQueue;
+import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.control.ControlApplier;
+import io.mooring.diagnostics.Probes;
+import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
@@ -18,7 +24,12 @@ import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.read.ReplyBudget;
-import io.mooring.registry.ControlQueue;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.leader.LeaderClient;
+import io.mooring.service.leader.LeaderRouter;
+import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.local.KeyQueue;
+import io.mooring.service.local.LocalClient;
 import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
@@ -146,7 +157,7 @@ public final class ServiceFactory {
     Core core = core(hub.loop());
     AccessControl access = core.access();
     Proposer proposer = core.proposer();
-    LocalClient client = new LocalClient(consensus, access, core.kv(), core.lease(), hub);
+    LocalClient client = localClient(hub, access, core.kv(), core.lease());
     KeyQueue queue = new KeyQueue(client, consensus);
     return new Services(
         access,
@@ -212,7 +223,16 @@ public final class ServiceFactory {
   }
 
   private LocalClient localClient(WatchHub hub, Services services) {
-    return new LocalClient(consensus, services.access(), services.kv(), services.lease(), hub);
+    return localClient(hub, services.access(), services.kv(), services.lease());
+  }
+
+  private LocalClient localClient(
+      WatchHub hub, AccessControl access, KvService kv, LeaseService lease) {
+    return new LocalClient(
+        consensus,
+        access,
+        new LocalClient.Methods(kv::range, kv::txn, kv::deleteRange, lease::grant),
+        hub);
   }
 
   /** Creates the service Cluster alone. */

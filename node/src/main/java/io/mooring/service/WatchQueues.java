@@ -7,6 +7,7 @@ import io.mooring.base.Limits;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.ReplyStream;
 import io.mooring.watch.JoinedResponse;
 import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchStream;

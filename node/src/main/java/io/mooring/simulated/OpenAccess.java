@@ -6,7 +6,7 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Consensus;
 import io.mooring.read.LeaseReader;
-import io.mooring.service.AccessControl;
+import io.mooring.service.call.AccessControl;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 

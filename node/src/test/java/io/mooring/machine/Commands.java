@@ -8,7 +8,6 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
-import io.mooring.simulated.KeySpace;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -38,11 +37,13 @@ public final class Commands {
   }
 
   public static Command deletePrefix(String prefix) {
+    int last = prefix.length() - 1;
+    String end = prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
     return Command.newBuilder()
         .setDeleteRange(
             DeleteRangeRequest.newBuilder()
-                .setKey(KeySpace.bytes(prefix))
-                .setRangeEnd(KeySpace.endOf(prefix)))
+                .setKey(ByteString.copyFromUtf8(prefix))
+                .setRangeEnd(ByteString.copyFromUtf8(end)))
         .build();
   }
 

@@ -3,6 +3,7 @@ package io.mooring.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.RawClient;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
+import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Users;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.AuthUserChangePasswordRequest;
 import io.mooring.api.etcdserverpb.AuthUserChangePasswordResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.net.grpc.CallMetadata;
-import io.mooring.service.Credentials;
+import io.mooring.service.call.Credentials;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Users;

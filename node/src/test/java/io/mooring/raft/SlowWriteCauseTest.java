@@ -2,7 +2,7 @@ package io.mooring.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.service.SlowRequest.Cause;
+import io.mooring.diagnostics.SlowRequest.Cause;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

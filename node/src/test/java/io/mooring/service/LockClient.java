@@ -25,6 +25,7 @@ import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.api.v3lockpb.UnlockResponse;
 import io.mooring.net.http.WireFixture;
+import io.mooring.service.local.KeyQueue;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

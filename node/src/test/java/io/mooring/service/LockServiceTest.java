@@ -167,11 +167,11 @@ class LockServiceTest {
     Future<?> waiting = client.lock("a", lease);
     awaitWaiting(1);
     ByteString key = client.queue("a").get(1).getKey();
-    long begun = member.stats.proposalsBegun.sum();
+    long begun = member.stats.proposals();
     Runnable release = member.consensus.hold();
     Future<?> unlocked = client.unlockLater(key);
     Future<?> again = client.lock("a", lease);
-    await(() -> member.stats.proposalsBegun.sum() == begun + 2);
+    await(() -> member.stats.proposals() == begun + 2);
     release.run();
     get(unlocked);
     assertThat(refusal(waiting)).isEqualTo(EXPIRED);
@@ -205,10 +205,10 @@ class LockServiceTest {
   void aCallThatEndsWhileItsKeyIsWrittenRemovesItAfterwards() {
     for (long lease : new long[] {client.grant(), 0}) {
       long applied = member.consensus.view().appliedIndex();
-      long begun = member.stats.proposalsBegun.sum();
+      long begun = member.stats.proposals();
       Runnable release = member.consensus.hold();
       Future<?> canceled = client.lock("a", lease);
-      await(() -> member.stats.proposalsBegun.sum() == begun + 1);
+      await(() -> member.stats.proposals() == begun + 1);
       canceled.cancel(true);
       assertThat(client.queue("a")).isEmpty(); // the connection delivers the cancellation first
       release.run();
@@ -222,15 +222,15 @@ class LockServiceTest {
   void aLateRemovalLeavesTheKeyToALaterCallWithTheSameLease() {
     long lease = client.grant();
     long applied = member.consensus.view().appliedIndex();
-    long begun = member.stats.proposalsBegun.sum();
+    long begun = member.stats.proposals();
     Runnable release = member.consensus.hold();
     Future<?> canceled = client.lock("a", lease);
-    await(() -> member.stats.proposalsBegun.sum() == begun + 1);
+    await(() -> member.stats.proposals() == begun + 1);
     canceled.cancel(true);
     assertThat(client.queue("a")).isEmpty();
     try (LockClient other = new LockClient(member.wire.port())) {
       Future<?> repeated = other.lock("a", lease);
-      await(() -> member.stats.proposalsBegun.sum() == begun + 2);
+      await(() -> member.stats.proposals() == begun + 2);
       release.run();
       get(repeated);
       // The first attempt, its removal, and the second attempt, which finds the key.
@@ -280,12 +280,12 @@ class LockServiceTest {
       client.awaitQueue("a", i + 2);
     }
     awaitWaiting(calls);
-    long reads = member.stats.txns.sum();
+    long reads = member.stats.txns();
     for (Future<LockResponse> next : waiting) {
       client.unlock(held);
       held = get(next).getKey();
     }
-    assertThat(member.stats.txns.sum() - reads).isEqualTo(calls);
+    assertThat(member.stats.txns() - reads).isEqualTo(calls);
   }
 
   @Test

@@ -14,24 +14,24 @@ import java.util.function.Supplier;
  * A consensus for classes that only look at the leader, the log position and the local state.
  * Anything else fails the test.
  */
-final class StatusOnly implements Consensus {
+public final class StatusOnly implements Consensus {
 
-  long leader = 1;
-  long lastIndex;
+  public long leader = 1;
+  public long lastIndex;
 
   /** For how long the leader is missing while there is none. */
-  LongSupplier leaderlessNs = () -> Long.MAX_VALUE;
+  public LongSupplier leaderlessNs = () -> Long.MAX_VALUE;
 
   private final Supplier<View> view;
 
-  StatusOnly() {
+  public StatusOnly() {
     this(
         () -> {
           throw new AssertionError("nothing is read here");
         });
   }
 
-  StatusOnly(Supplier<View> view) {
+  public StatusOnly(Supplier<View> view) {
     this.view = view;
   }
 

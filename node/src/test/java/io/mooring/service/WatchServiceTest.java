@@ -19,6 +19,11 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import io.mooring.service.call.ReplyStream;
+import io.mooring.service.call.RequestHandler;
+import io.mooring.service.local.LocalClient;
 import io.mooring.simulated.OpenAccess;
 import io.mooring.watch.HubWorld;
 import io.mooring.watch.ResponseMemory;
@@ -351,7 +356,7 @@ class WatchServiceTest {
   @SuppressWarnings("NullAway") // a session's permissions need no other service
   void enablingAuthenticationKeepsTheSessionsThatACertificatePermits() {
     LocalClient local =
-        new LocalClient(consensus, OpenAccess.over(consensus, world.client), null, null, world.hub);
+        new LocalClient(consensus, OpenAccess.over(consensus, world.client), null, world.hub);
     Function<String, LocalClient.Session> open =
         name -> {
           Credentials certified = Credentials.of(null, name);

@@ -15,7 +15,6 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.check.Operation.Mode;
 import io.mooring.check.Version;
-import io.mooring.simulated.KeySpace;
 import java.util.List;
 
 /** Creates the requests for operations on registers and lists, and reads their answers. */

@@ -69,7 +69,7 @@ final class ClassRules {
                   + " .api.storage.VersionCursor .api.storage.ChangeCursor"
                   + " .api.storage.TableCursor",
               ".api.storage.. .storage.. .machine.. .apply.. .read .admission .watch .snapshot"
-                  + " .backup .registry.Reload .member.. .sim.. .bench.engine"
+                  + " .backup .catalogue.Reload .member.. .sim.. .bench.engine"
                   // They read through ReadableKeys, which exists on reader threads only.
                   + " .console.ReadableKeys .console.KeyTree .console.KeySearch .console.KeyHistory"
                   + " .console.LeasedKeys .console.LockQueues"),
@@ -83,8 +83,8 @@ final class ClassRules {
               "com.google.protobuf.. .api.mvccpb"),
           new Rule(
               "what the simulator runs has no sockets, and no loop but a Loop",
-              ".raft.. .log .apply.. .read .watch .lease .snapshot .background .backup.. .service"
-                  + " .auth .sim.. .simulated",
+              ".raft.. .log .apply.. .read .watch .lease .snapshot .background .backup.. .service.."
+                  + " .diagnostics .catalogue.control .auth .sim.. .simulated",
               ".raft.RaftVerticle .lease.LeaseVerticle",
               "io.vertx.core.Vertx io.vertx.core.Context io.vertx.core.http.. io.vertx.core.net.."
                   + " io.vertx.ext.web.. io.vertx.grpc..",

@@ -39,7 +39,7 @@ final class ImportRules {
       simulated
 
       # a member
-      .
+      .   member.control
       member
       member.bootstrap   member.peers
       member.datadir   member.listeners   metrics
@@ -49,9 +49,12 @@ final class ImportRules {
       net.http   net.gateway   net.dns
       net.grpc
       service
+      catalogue.control
+      diagnostics   service.leader   service.local
+      service.call
       admission   auth   backup   background   watch
       config   read
-      registry
+      catalogue
       lease   snapshot
 
       # replicating

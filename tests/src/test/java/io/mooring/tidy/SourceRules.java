@@ -57,7 +57,8 @@ final class SourceRules {
           Ban.of(
               "nanoTime\\(",
               "Loop.nowNs, or a time that is passed in",
-              "^(?!node/.*/(raft/core|machine|apply|log|watch|lease|background|service)/)"),
+              "^(?!node/.*/(raft/core|machine|apply|log|watch|lease|background|service|diagnostics"
+                  + "|catalogue/control)/)"),
           Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", CLIENT_MAIN),
           Ban.of(
               "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep", "a latch, Awaitility, a clock", "^bench/"),

@@ -7,7 +7,7 @@ import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.ConsoleUrl;
 import io.mooring.member.FatalReason;
-import io.mooring.member.Node;
+import io.mooring.member.RunningMember;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ final class Demo implements AutoCloseable {
   private final TemporaryDirectory directory;
   private final LocalCluster cluster;
   private final Services services;
-  private final List<Node> nodes = new CopyOnWriteArrayList<>();
+  private final List<RunningMember> nodes = new CopyOnWriteArrayList<>();
 
   /** Aborts the starts of the other members, which might wait for a majority in vain. */
   private final CompletableFuture<StartException> firstFailure = new CompletableFuture<>();
@@ -123,7 +123,7 @@ final class Demo implements AutoCloseable {
 
   private void start(NodeConfig config) {
     try {
-      nodes.add(Node.start(config, Demo::fatal, this::abortAtFailure, () -> {}));
+      nodes.add(RunningMember.start(config, Demo::fatal, this::abortAtFailure, () -> {}));
     } catch (RuntimeException e) {
       Object cause =
           e instanceof StartException || e instanceof ConfigException ? e.getMessage() : e;

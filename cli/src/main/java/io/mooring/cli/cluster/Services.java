@@ -1,10 +1,10 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.catalogue.Control;
 import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.member.bootstrap.RemoteCluster;
-import io.mooring.registry.Control;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

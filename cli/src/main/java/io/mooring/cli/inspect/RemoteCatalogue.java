@@ -1,5 +1,8 @@
 package io.mooring.cli.inspect;
 
+import io.mooring.catalogue.CatalogueIndex;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Source;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
@@ -8,9 +11,6 @@ import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringException;
 import io.mooring.member.bootstrap.RemoteCluster;
-import io.mooring.registry.CatalogueIndex;
-import io.mooring.registry.CatalogueView;
-import io.mooring.registry.Source;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,9 @@
 package io.mooring.cli.inspect;
 
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Source;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
@@ -7,10 +11,6 @@ import io.mooring.cli.command.Table;
 import io.mooring.cli.command.UsageException;
 import io.mooring.config.CatalogueSettings;
 import io.mooring.member.bootstrap.RemoteCluster;
-import io.mooring.registry.CatalogueView;
-import io.mooring.registry.Instance;
-import io.mooring.registry.Service;
-import io.mooring.registry.Source;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintStream;
 import java.util.ArrayList;

@@ -41,8 +41,8 @@ import org.apache.logging.log4j.layout.template.json.JsonTemplateLayout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures Log4j for the program. An application that embeds a {@code Node} configures its own
- * log backend, and does not use this class.
+ * Configures Log4j for the program. An application that embeds a member configures its own log
+ * backend, and does not use this class.
  */
 public final class Logging {
 

@@ -6,7 +6,7 @@ import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.ConsoleUrl;
 import io.mooring.member.FatalReason;
-import io.mooring.member.Node;
+import io.mooring.member.RunningMember;
 import io.mooring.member.WarmUp;
 import io.mooring.member.datadir.MemberFolder;
 import java.io.PrintStream;
@@ -42,7 +42,7 @@ public final class MemberProcess {
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicBoolean failed = new AtomicBoolean();
   private final CountDownLatch started = new CountDownLatch(1);
-  private volatile @Nullable Node node;
+  private volatile @Nullable RunningMember node;
 
   private MemberProcess(PrintStream terminal, LoggerContext logContext) {
     this.terminal = terminal;
@@ -67,7 +67,7 @@ public final class MemberProcess {
   private void start(NodeConfig config, List<String> notes) {
     try {
       node =
-          Node.start(
+          RunningMember.start(
               config,
               this::fatal,
               abort -> {
@@ -137,7 +137,7 @@ public final class MemberProcess {
       abort.run();
     }
     awaitStart();
-    Node serving = node;
+    RunningMember serving = node;
     if (serving != null) {
       try {
         serving.close();

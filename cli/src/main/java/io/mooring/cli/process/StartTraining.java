@@ -18,7 +18,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.member.Node;
+import io.mooring.member.RunningMember;
 import io.mooring.member.datadir.Engines;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
@@ -86,7 +86,7 @@ public final class StartTraining {
           config(engines, "--storage-engine=" + engine, "--data-dir=" + directory.resolve(engine));
       // The second start finds data, and needs other classes.
       for (int i = 0; i < 2; i++) {
-        try (Node node = start(config)) {
+        try (RunningMember node = start(config)) {
           sendRequests(vertx, node.clientPorts().get(0));
           commands.accept("http://127.0.0.1:" + node.clientPorts().get(0));
         }
@@ -99,8 +99,8 @@ public final class StartTraining {
     limit.cancel(false);
   }
 
-  private static Node start(NodeConfig config) {
-    return Node.start(config, (where, cause) -> Runtime.getRuntime().halt(2));
+  private static RunningMember start(NodeConfig config) {
+    return RunningMember.start(config, (where, cause) -> Runtime.getRuntime().halt(2));
   }
 
   private static NodeConfig config(Engines engines, String... flags) {
@@ -140,12 +140,12 @@ public final class StartTraining {
     runCluster(members, nodes -> {});
   }
 
-  private static void runCluster(List<NodeConfig> members, Consumer<List<Node>> work) {
-    List<CompletableFuture<Node>> starting =
+  private static void runCluster(List<NodeConfig> members, Consumer<List<RunningMember>> work) {
+    List<CompletableFuture<RunningMember>> starting =
         members.stream()
             .map(config -> CompletableFuture.supplyAsync(() -> start(config), StartTraining::run))
             .toList();
-    List<Node> nodes = starting.stream().map(CompletableFuture::join).toList();
+    List<RunningMember> nodes = starting.stream().map(CompletableFuture::join).toList();
     work.accept(nodes);
     List<CompletableFuture<Void>> closing =
         nodes.stream()
@@ -154,7 +154,7 @@ public final class StartTraining {
     closing.forEach(CompletableFuture::join);
   }
 
-  private static void runClients(List<Node> nodes, int seconds) {
+  private static void runClients(List<RunningMember> nodes, int seconds) {
     List<String> command =
         new ArrayList<>(
             List.of(

@@ -14,7 +14,7 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.net.http.WireFixture;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.ReplyStream;
+import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.ByteArrayOutputStream;

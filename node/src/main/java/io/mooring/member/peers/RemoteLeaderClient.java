@@ -11,7 +11,7 @@ import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Caller;
 import io.mooring.peer.PeerNetwork;
-import io.mooring.service.LeaderClient;
+import io.mooring.service.leader.LeaderClient;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;

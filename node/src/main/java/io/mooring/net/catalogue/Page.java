@@ -1,6 +1,6 @@
 package io.mooring.net.catalogue;
 
-import io.mooring.registry.CatalogueView;
+import io.mooring.catalogue.CatalogueView;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.mooring.net.dns;
 
 import com.google.protobuf.ByteString;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.registry.Instance;
-import io.mooring.registry.Service;
-import io.mooring.registry.Source;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package io.mooring.net.dns;
 
+import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.History;
+import io.mooring.catalogue.Service;
 import io.mooring.config.DnsSettings;
-import io.mooring.registry.CatalogueReader;
-import io.mooring.registry.CatalogueView;
-import io.mooring.registry.Change;
-import io.mooring.registry.History;
-import io.mooring.registry.Service;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.mooring.net.dns;
 
 import io.mooring.base.Limits;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Service;
 import io.mooring.net.dns.Records.Destination;
-import io.mooring.registry.Endpoint;
-import io.mooring.registry.Instance;
-import io.mooring.registry.Service;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.mooring.net.dns;
 
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Service;
 import io.mooring.net.dns.ResponseWriter.Section;
-import io.mooring.registry.CatalogueView;
-import io.mooring.registry.Service;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;

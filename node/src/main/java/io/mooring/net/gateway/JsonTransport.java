@@ -12,7 +12,7 @@ import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.CallTransport;
 import io.mooring.net.grpc.GrpcMethod;
-import io.mooring.service.Credentials;
+import io.mooring.service.call.Credentials;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;

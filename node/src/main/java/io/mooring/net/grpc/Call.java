@@ -7,7 +7,7 @@ import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.function.Supplier;

@@ -3,7 +3,7 @@ package io.mooring.net.grpc;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.GrpcRoutes.Route;
 import io.mooring.net.http2.ServerStream;
-import io.mooring.service.Credentials;
+import io.mooring.service.call.Credentials;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http2.Http2Headers;

@@ -5,9 +5,9 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.CallContext;
-import io.mooring.service.ReplyStream;
-import io.mooring.service.RequestHandler;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.ReplyStream;
+import io.mooring.service.call.RequestHandler;
 import org.jspecify.annotations.Nullable;
 
 /** A call with a stream of replies, to one request or to a stream of requests. */

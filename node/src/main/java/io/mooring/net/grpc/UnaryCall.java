@@ -6,7 +6,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.vertx.core.AsyncResult;
 import org.jspecify.annotations.Nullable;
 

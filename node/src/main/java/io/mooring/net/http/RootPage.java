@@ -1,6 +1,6 @@
 package io.mooring.net.http;
 
-import io.mooring.service.MemberInfo;
+import io.mooring.base.MemberInfo;
 
 /**
  * The page at the root of a client URL, for people who open it in a browser or with curl. It names

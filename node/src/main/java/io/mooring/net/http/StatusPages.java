@@ -1,9 +1,9 @@
 package io.mooring.net.http;
 
-import io.mooring.service.DebugVariables;
-import io.mooring.service.MemberInfo;
-import io.mooring.service.Probes;
-import io.mooring.service.Probes.Check;
+import io.mooring.base.MemberInfo;
+import io.mooring.diagnostics.DebugVariables;
+import io.mooring.diagnostics.Probes;
+import io.mooring.diagnostics.Probes.Check;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;

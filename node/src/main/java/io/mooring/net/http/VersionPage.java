@@ -1,6 +1,6 @@
 package io.mooring.net.http;
 
-import io.mooring.service.MemberInfo;
+import io.mooring.base.MemberInfo;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;

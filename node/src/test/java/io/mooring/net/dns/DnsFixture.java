@@ -2,11 +2,11 @@ package io.mooring.net.dns;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.catalogue.CatalogueIndex;
+import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Source;
 import io.mooring.config.DnsSettings;
-import io.mooring.registry.CatalogueIndex;
-import io.mooring.registry.CatalogueReader;
-import io.mooring.registry.CatalogueView;
-import io.mooring.registry.Source;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.UncheckedIOException;

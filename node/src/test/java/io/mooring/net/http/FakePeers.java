@@ -8,7 +8,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Leadership;
 import io.mooring.raft.MemberLinks;
-import io.mooring.service.LeaderClient;
+import io.mooring.service.leader.LeaderClient;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;

@@ -16,10 +16,10 @@ import io.mooring.check.Operation.Mode;
 import io.mooring.check.Operation.Outcome;
 import io.mooring.check.Version;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.mooring.sim.Calls;
+import io.mooring.sim.KeySpace;
 import io.mooring.sim.cluster.Transport.Answer;
-import io.mooring.simulated.KeySpace;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -266,7 +266,7 @@ final class Client {
     }
 
     void send(
-        BiFunction<RunningMember, CallContext, Future<ReplyBuffer>> ask,
+        BiFunction<Incarnation, CallContext, Future<ReplyBuffer>> ask,
         Parser<R> parser,
         BiFunction<Call<R>, R, Operation> understand) {
       world.transport.call(

@@ -52,7 +52,7 @@ final class FaultInjector {
       member.disk.crashAtCall = Long.MAX_VALUE;
       member.disk.failSync = Long.MAX_VALUE;
       free(member);
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       if (life != null) {
         life.usualDisk();
         member.engines.failWrites(null);
@@ -135,7 +135,7 @@ final class FaultInjector {
         }
       }
       default -> {
-        RunningMember life = victim.life();
+        Incarnation life = victim.life();
         if (settings.pauses() && life != null) {
           world.fault("pause");
           life.clientLoop.pause(random.nextLong(PAUSE_NS)); // its queue of watch events overflows
@@ -166,7 +166,7 @@ final class FaultInjector {
   }
 
   private void failWrite(Member victim) {
-    RunningMember life = victim.life();
+    Incarnation life = victim.life();
     if (life != null && random.nextInt(3) == 0) {
       life.failEngine();
     } else {
@@ -190,7 +190,7 @@ final class FaultInjector {
 
   private @Nullable Member leader() {
     for (Member member : world.members()) {
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       if (life != null && life.serving && life.raft.status().leaderId() == member.id) {
         return member;
       }
@@ -199,7 +199,7 @@ final class FaultInjector {
   }
 
   private void pause(Member victim) {
-    RunningMember life = victim.life();
+    Incarnation life = victim.life();
     if (life == null) {
       return;
     }
@@ -221,7 +221,7 @@ final class FaultInjector {
    * cloud volume that moves to another path.
    */
   private void hang(Member victim) {
-    RunningMember life = victim.life();
+    Incarnation life = victim.life();
     if (life == null) {
       return;
     }
@@ -240,7 +240,7 @@ final class FaultInjector {
 
   /** Makes each write to a member's log take up to two election timeouts for a while. */
   private void slowDown(Member victim) {
-    RunningMember life = victim.life();
+    Incarnation life = victim.life();
     if (life == null) {
       return;
     }
@@ -307,7 +307,7 @@ final class FaultInjector {
   }
 
   /** Restarts a member, sometimes, right after it has voted and before it writes again. */
-  void sends(RunningMember life, Message message) {
+  void sends(Incarnation life, Message message) {
     boolean votes =
         message instanceof Message.VoteReply reply && reply.granted() && !reply.isPreVote();
     if (votes && world.settings.crashes() && random.nextInt(5) == 0) {
@@ -323,7 +323,7 @@ final class FaultInjector {
   }
 
   /** Offers a member the same snapshot again later, as a sender does that got no answer. */
-  void installed(RunningMember life, Message.InstallSnapshot snapshot) {
+  void installed(Incarnation life, Message.InstallSnapshot snapshot) {
     life.peerLoop.timer(
         random.nextLong(2 * Settings.SECOND),
         () -> {
@@ -349,7 +349,7 @@ final class FaultInjector {
 
   /** Returns a description of a member's state at the time of a fault. */
   private String state(Member member) {
-    RunningMember life = member.life();
+    Incarnation life = member.life();
     if (life == null) {
       return "nobody";
     }

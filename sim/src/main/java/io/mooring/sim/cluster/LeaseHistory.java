@@ -15,7 +15,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.machine.lease.Lease;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.ReplyStream;
+import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;

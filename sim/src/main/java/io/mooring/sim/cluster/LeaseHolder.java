@@ -5,8 +5,8 @@ import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.raft.core.EntryId;
+import io.mooring.sim.KeySpace;
 import io.mooring.sim.cluster.LeaseHistory.Granted;
-import io.mooring.simulated.KeySpace;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 

@@ -26,7 +26,7 @@ final class Member {
   final @Nullable Configuration joining;
 
   SimFileStore disk;
-  @Nullable RunningMember life;
+  @Nullable Incarnation life;
 
   /** Highest term in any message that the member sent. */
   long sentTerm;
@@ -79,7 +79,7 @@ final class Member {
 
   LogConfig logConfig() {
     long bytes = world.settings.segmentBytes();
-    return new LogConfig(RunningMember.CLUSTER, id, bytes, bytes, random.split()::nextLong);
+    return new LogConfig(Incarnation.CLUSTER, id, bytes, bytes, random.split()::nextLong);
   }
 
   /** Returns where the clock of a new process begins. Clocks of two processes are unrelated. */
@@ -94,7 +94,7 @@ final class Member {
   }
 
   /** Returns the member's running process, or null while it is down. */
-  @Nullable RunningMember life() {
+  @Nullable Incarnation life() {
     return life;
   }
 
@@ -110,7 +110,7 @@ final class Member {
     }
     disk.shortWrites = random.nextInt(4) == 0;
     disk.capacityBytes = diskFull ? disk.usedBytes() : Long.MAX_VALUE;
-    RunningMember begun = new RunningMember(this);
+    Incarnation begun = new Incarnation(this);
     life = begun;
     begun.open();
   }
@@ -132,7 +132,7 @@ final class Member {
    * @param powerLoss whether data that its disk has not synced is lost, too
    */
   void crash(boolean powerLoss) {
-    RunningMember dying = life;
+    Incarnation dying = life;
     if (dying == null) {
       return;
     }

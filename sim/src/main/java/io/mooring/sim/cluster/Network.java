@@ -122,7 +122,7 @@ final class Network {
 
   private void arrive(Link link, Message message) {
     Member to = world.member(link.to());
-    RunningMember life = to == null ? null : to.life();
+    Incarnation life = to == null ? null : to.life();
     if (life == null || cut.contains(link)) {
       unreachable(message);
       return;
@@ -138,7 +138,7 @@ final class Network {
 
   private void unreachable(Message message) {
     Member from = world.member(message.from());
-    RunningMember life = from == null ? null : from.life();
+    Incarnation life = from == null ? null : from.life();
     if (life != null && life.raft != null && random.nextInt(4) == 0) {
       life.raft.unreachable(message.to());
     }
@@ -151,15 +151,15 @@ final class Network {
    * @param done gets the answer on the client loop of the sender
    */
   <T> void ask(
-      RunningMember from,
+      Incarnation from,
       long to,
-      Function<RunningMember, Future<T>> serve,
+      Function<Incarnation, Future<T>> serve,
       Consumer<AsyncResult<T>> done) {
     pass(
         new Link(from.member.id, to),
         () -> {
           Member member = world.member(to);
-          RunningMember there = member == null ? null : member.life();
+          Incarnation there = member == null ? null : member.life();
           if (there != null && there.serving) {
             there.peerLoop.execute(
                 () ->
@@ -188,7 +188,7 @@ final class Network {
 
   // Snapshots.
 
-  void carry(RunningMember from, long to, long term, SnapshotSource source) {
+  void carry(Incarnation from, long to, long term, SnapshotSource source) {
     world.count("transfer");
     Transmission made = new Transmission(this, from, to, term, source);
     transmissions.add(made);
@@ -199,7 +199,7 @@ final class Network {
    * Runs a task at the other end of a connection after a delay. A cut link or a loss breaks the
    * connection.
    */
-  void cross(Transmission connection, RunningMember from, RunningMember to, Runnable task) {
+  void cross(Transmission connection, Incarnation from, Incarnation to, Runnable task) {
     Link link = new Link(from.member.id, to.member.id);
     wire.timer(
         1 + random.nextLong(world.settings.delayNs()),
@@ -215,7 +215,7 @@ final class Network {
   }
 
   /** Cancels the snapshots that a former leader is sending, without a report to the sender. */
-  void cancelSends(RunningMember life) {
+  void cancelSends(Incarnation life) {
     life.peerLoop.execute(
         () ->
             List.copyOf(transmissions).stream()
@@ -249,7 +249,7 @@ final class Network {
     List.copyOf(transmissions).forEach(each -> each.died(member));
     if (world.settings.linksKnow()) {
       for (Member other : world.members()) {
-        RunningMember life = other.life();
+        Incarnation life = other.life();
         if (life != null && other != member && !isCut(other.id, member.id)) {
           // The time of a few attempts to connect.
           wire.timer(
@@ -260,7 +260,7 @@ final class Network {
     }
   }
 
-  private static void seemsDown(Member at, RunningMember life, Member dead) {
+  private static void seemsDown(Member at, Incarnation life, Member dead) {
     if (at.life() == life && life.raft != null) {
       life.raft.seemsDown(dead.id);
     }

@@ -185,7 +185,7 @@ final class Operator {
         .filter(member -> member != removed && !removedAt.containsKey(member.id))
         .allMatch(
             member -> {
-              RunningMember life = member.life();
+              Incarnation life = member.life();
               return life != null && life.apply.view().engine().durableIndex() >= index;
             });
   }
@@ -201,7 +201,7 @@ final class Operator {
   private @Nullable View newest() {
     View newest = null;
     for (Member member : world.members()) {
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       if (life != null && life.serving) {
         View view = life.apply.view();
         newest = newest == null || view.appliedIndex() > newest.appliedIndex() ? view : newest;

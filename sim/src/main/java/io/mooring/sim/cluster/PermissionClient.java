@@ -18,9 +18,9 @@ import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Caller;
-import io.mooring.service.CallContext;
-import io.mooring.service.Credentials;
-import io.mooring.simulated.KeySpace;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import io.mooring.sim.KeySpace;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -148,7 +148,7 @@ final class PermissionClient {
         });
   }
 
-  private static Future<Boolean> mayRead(RunningMember life, CallContext call, ByteString key) {
+  private static Future<Boolean> mayRead(Incarnation life, CallContext call, ByteString key) {
     CallContext guest = new CallContext(call.loop(), call.deadlineNs(), credentials(GUEST), false);
     return life.kv
         .range(guest, RangeRequest.newBuilder().setKey(key).build())

@@ -65,7 +65,7 @@ final class RaftInvariants {
 
   // Messages.
 
-  void sends(RunningMember life, Message message) {
+  void sends(Incarnation life, Message message) {
     Member member = life.member;
     that(message.from() == member.id, "sent in the name of another");
     if (message.isPreVote()) {
@@ -110,7 +110,7 @@ final class RaftInvariants {
   }
 
   /** Checks that a quorum answered a heartbeat that was sent after the read had arrived (R13). */
-  private void confirmsRead(RunningMember life, Message.ReadIndexReply reply) {
+  private void confirmsRead(Incarnation life, Message.ReadIndexReply reply) {
     Long arrivedNs = readNs.get(new Round(reply.to(), reply.term(), reply.context()));
     quorum(
         life,
@@ -142,7 +142,7 @@ final class RaftInvariants {
   }
 
   /** Checks that a voter's log does not continue the candidate's in the same term (R7). */
-  private void chooses(RunningMember life, Message.VoteReply vote) {
+  private void chooses(Incarnation life, Message.VoteReply vote) {
     EntryId theirs = lastOfCandidate.get(new EntryId(vote.term(), vote.to()));
     EntryId own = life.log.last();
     // While a vote waits for the disk, the leader of a later term may send further entries.
@@ -153,7 +153,7 @@ final class RaftInvariants {
         () -> "R7 " + life.member + " has " + own + " and votes for a log up to " + theirs);
   }
 
-  private void acknowledges(RunningMember life, Message.Appended ack) {
+  private void acknowledges(Incarnation life, Message.Appended ack) {
     Member member = life.member;
     that(
         ack.matchIndex() <= life.log.last().index(),
@@ -178,7 +178,7 @@ final class RaftInvariants {
     }
     world.count("leader");
     world.trace.note("member %d leads in term %d", member.id, term);
-    RunningMember life = java.util.Objects.requireNonNull(member.life());
+    Incarnation life = java.util.Objects.requireNonNull(member.life());
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
     if (life.log.hardState().equals(new HardState(term, member.id))) {
       voted.add(member.id); // a single voter sends no request, so only its disk shows its vote
@@ -197,7 +197,7 @@ final class RaftInvariants {
    *
    * @param decision the beginning of the message, with {@code %s} for the leader
    */
-  private void quorum(RunningMember life, String decision, Predicate<Long> supports) {
+  private void quorum(Incarnation life, String decision, Predicate<Long> supports) {
     RaftStatus status = before.getOrDefault(life.member, life.raft.status());
     long knownIndex = coreApplied.getOrDefault(life.member, life.raft.coreAppliedIndex());
     Collection<List<Long>> possible =
@@ -210,7 +210,7 @@ final class RaftInvariants {
   }
 
   /** Checks that a member loads only a snapshot that is newer than its state (R24). */
-  void loads(RunningMember life, EntryId snapshot) {
+  void loads(Incarnation life, EntryId snapshot) {
     that(
         snapshot.index() > life.apply.view().appliedIndex(),
         () -> "R24 " + life.member + " loads the old snapshot of " + snapshot);
@@ -231,7 +231,7 @@ final class RaftInvariants {
   /** Checks all members after every step of the scheduler. */
   void look() {
     for (Member member : world.members()) {
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       if (life == null || life.raft == null) {
         before.remove(member);
         continue;
@@ -264,7 +264,7 @@ final class RaftInvariants {
    * Checks that a leader commits only entries that a quorum has on disk, and those of earlier terms
    * only together with one of its own (R10).
    */
-  private void commits(RunningMember life, RaftStatus status) {
+  private void commits(Incarnation life, RaftStatus status) {
     Long beginning = beginningOfTerm.get(status.term());
     // A member that is alone sends no entries, so only the reference sees the first of its term.
     boolean committedInTerm = world.reference.last().term() == status.term();
@@ -287,7 +287,7 @@ final class RaftInvariants {
    * Checks, when a process opens its disk, that the disk holds every vote, acknowledged entry and
    * applied entry (C9).
    */
-  void opened(RunningMember life) {
+  void opened(Incarnation life) {
     Member member = life.member;
     recoveries++;
     coreApplied.remove(member);
@@ -310,7 +310,7 @@ final class RaftInvariants {
     entries(life);
   }
 
-  private void entries(RunningMember life) {
+  private void entries(Incarnation life) {
     long from = Math.max(life.log.previous().index(), life.apply.view().appliedIndex()) + 1;
     try (LogReader reader = life.log.reader(from)) {
       for (List<Entry> some = reader.next(1 << 16); !some.isEmpty(); some = reader.next(1 << 16)) {

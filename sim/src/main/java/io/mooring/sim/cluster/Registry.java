@@ -1,8 +1,8 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.lease.GuardedPrefix;
+import io.mooring.sim.KeySpace;
 import io.mooring.sim.cluster.LeaseHistory.Granted;
-import io.mooring.simulated.KeySpace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

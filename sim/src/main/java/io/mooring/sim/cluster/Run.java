@@ -174,7 +174,7 @@ final class Run {
     CommittedLog log = new CommittedLog(world.reference.changes());
     world.await("followers hear all", CONVERGE_NS, () -> heardAll(log));
     for (Member member : world.members()) {
-      RunningMember life = life(member);
+      Incarnation life = life(member);
       world.reference.content(member.id, life.apply.view());
       boolean leads = life.raft.status().leaderId() == member.id;
       that(leads || !world.network.sends(member), member + " sends a state and does not lead");
@@ -199,8 +199,8 @@ final class Run {
                                 && change.revision() > follower.lastRevision()));
   }
 
-  private static RunningMember life(@Nullable Member member) {
-    RunningMember life = member == null ? null : member.life();
+  private static Incarnation life(@Nullable Member member) {
+    Incarnation life = member == null ? null : member.life();
     that(life != null, "a member is down");
     return java.util.Objects.requireNonNull(life);
   }
@@ -244,7 +244,7 @@ final class Run {
     world.run(Settings.SECOND);
     List<Future<?>> ends = new ArrayList<>();
     for (Member member : world.members()) {
-      RunningMember life = life(member);
+      Incarnation life = life(member);
       life.checkNothingLeft();
       ends.add(life.stop(world.transport.loop));
     }

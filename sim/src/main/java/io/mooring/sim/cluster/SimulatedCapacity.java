@@ -18,10 +18,10 @@ final class SimulatedCapacity {
 
   final ClusterCapacity cluster;
   final boolean smallHeap;
-  private final RunningMember life;
+  private final Incarnation life;
   private final Loop loop;
 
-  SimulatedCapacity(RunningMember life, Loop loop) {
+  SimulatedCapacity(Incarnation life, Loop loop) {
     this.life = life;
     this.loop = loop;
     smallHeap = life.member.random.nextInt(4) == 0;

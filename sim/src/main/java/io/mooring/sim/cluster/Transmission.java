@@ -17,11 +17,11 @@ final class Transmission {
   private static final long RESUME_NS = 500 * Settings.MS;
 
   private final Network network;
-  private final RunningMember from;
+  private final Incarnation from;
   private final long toId;
   private final long term;
   private final SnapshotSource source;
-  private @Nullable RunningMember to;
+  private @Nullable Incarnation to;
   private SnapshotSource.@Nullable Opened opened;
   private SnapshotSink.@Nullable Arriving arriving;
   private final ChunkWindow window = new ChunkWindow();
@@ -33,7 +33,7 @@ final class Transmission {
   private int resumes;
   private boolean over;
 
-  Transmission(Network network, RunningMember from, long toId, long term, SnapshotSource source) {
+  Transmission(Network network, Incarnation from, long toId, long term, SnapshotSource source) {
     this.network = network;
     this.from = from;
     this.toId = toId;
@@ -49,7 +49,7 @@ final class Transmission {
 
   private void connect(SnapshotSource.Opened state) {
     Member receiver = network.world().member(toId);
-    RunningMember there = receiver == null ? null : receiver.life();
+    Incarnation there = receiver == null ? null : receiver.life();
     if (over || there == null || !there.serving && there.raft == null) {
       state.close();
       fail();
@@ -64,7 +64,7 @@ final class Transmission {
     network.cross(this, from, there, () -> arrive(there, header));
   }
 
-  private void arrive(RunningMember there, SnapshotSink.Header header) {
+  private void arrive(Incarnation there, SnapshotSink.Header header) {
     SnapshotSink.Arriving taken = over ? null : there.states.sink().begin(there.peerLoop, header);
     if (taken == null) {
       fail();
@@ -80,7 +80,7 @@ final class Transmission {
 
   private void next() {
     SnapshotSource.Opened state = opened;
-    RunningMember there = to;
+    Incarnation there = to;
     if (over || state == null || there == null) {
       return;
     }
@@ -111,7 +111,7 @@ final class Transmission {
     return damaged;
   }
 
-  private void take(RunningMember there, byte[] chunk) {
+  private void take(Incarnation there, byte[] chunk) {
     SnapshotSink.Arriving sink = arriving;
     if (over || sink == null) {
       return;
@@ -165,7 +165,7 @@ final class Transmission {
     return toId == member.id;
   }
 
-  boolean isOf(RunningMember life) {
+  boolean isOf(Incarnation life) {
     return from == life;
   }
 
@@ -206,7 +206,7 @@ final class Transmission {
 
   private void suspendReceiver() {
     SnapshotSink.Arriving sink = arriving;
-    RunningMember there = to;
+    Incarnation there = to;
     if (sink != null && there != null) {
       there.peerLoop.execute(sink::suspend);
     }

@@ -7,7 +7,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.storage.EngineException;
 import io.mooring.check.Operation.Outcome;
 import io.mooring.read.ReplyBuffer;
-import io.mooring.service.CallContext;
+import io.mooring.service.call.CallContext;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.util.SplittableRandom;
@@ -58,7 +58,7 @@ final class Transport {
    */
   <R extends MessageLite> void call(
       Member to,
-      BiFunction<RunningMember, CallContext, Future<ReplyBuffer>> ask,
+      BiFunction<Incarnation, CallContext, Future<ReplyBuffer>> ask,
       Parser<R> parser,
       Consumer<Answer<R>> done) {
     ask(
@@ -69,12 +69,12 @@ final class Transport {
 
   /** Sends a request to a member once; its answer needs no parsing. */
   <R> void ask(
-      Member to, BiFunction<RunningMember, CallContext, Future<R>> ask, Consumer<Answer<R>> done) {
+      Member to, BiFunction<Incarnation, CallContext, Future<R>> ask, Consumer<Answer<R>> done) {
     Once<R> once = new Once<>(done);
     loop.timer(TIMEOUT_NS, () -> once.settle(new Answer<>(Outcome.UNKNOWN, null)));
     pass(
         () -> {
-          RunningMember life = to.life();
+          Incarnation life = to.life();
           if (life == null || !life.serving) {
             once.settle(new Answer<>(Outcome.FAILED, null)); // the member is down or not ready
             return;
@@ -84,7 +84,7 @@ final class Transport {
   }
 
   private <R> void serve(
-      RunningMember life, BiFunction<RunningMember, CallContext, Future<R>> ask, Once<R> once) {
+      Incarnation life, BiFunction<Incarnation, CallContext, Future<R>> ask, Once<R> once) {
     long deadlineNs = life.clientLoop.nowNs() + TIMEOUT_NS;
     CallContext context =
         new CallContext(life.clientLoop, deadlineNs, PermissionClient.ROOT, false);

@@ -10,7 +10,7 @@ import io.mooring.check.Report;
 import io.mooring.check.WatchCheck;
 import io.mooring.check.WatchTape;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.watch.WatchSession;
 import io.mooring.watch.WatchSpec;
 import io.mooring.watch.WatchStream;
@@ -79,7 +79,7 @@ final class WatchingClient {
       now = null;
     }
     Member to = world.anyMember();
-    RunningMember life = to.life();
+    Incarnation life = to.life();
     if (now == null && life != null && life.serving) {
       Stream made = new Stream(life);
       stream = made;
@@ -161,14 +161,14 @@ final class WatchingClient {
 
   /** One watch stream. It runs on its member's client loop and buffers a few responses. */
   private final class Stream implements WatchStream {
-    private final RunningMember life;
+    private final Incarnation life;
     private final ArrayDeque<WatchResponse> queued = new ArrayDeque<>();
     private @Nullable WatchSession session;
     private boolean wasFull;
     private boolean taking;
     private boolean closed;
 
-    Stream(RunningMember life) {
+    Stream(Incarnation life) {
       this.life = life;
     }
 

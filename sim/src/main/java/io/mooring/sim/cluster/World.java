@@ -7,7 +7,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.log.LogException;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.simulated.SimCrash;
 import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
@@ -148,7 +148,7 @@ final class World implements AutoCloseable {
     Member newest = null;
     long term = 0;
     for (Member member : all) {
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       if (life != null
           && life.serving
           && life.raft.status().leaderId() == member.id
@@ -193,7 +193,7 @@ final class World implements AutoCloseable {
 
   // Called by members.
 
-  void committed(RunningMember life, Entry entry) {
+  void committed(Incarnation life, Entry entry) {
     if (reference.committed(entry)) {
       trace.detail("member %d commits %d of term %d", life.member.id, entry.index(), entry.term());
     }
@@ -281,7 +281,7 @@ final class World implements AutoCloseable {
   private String standings() {
     StringBuilder text = new StringBuilder();
     for (Member member : members()) {
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       text.append(member).append(": ");
       text.append(life == null ? "down" : life.raft.status() + " serving=" + life.serving);
       text.append("; ");
@@ -292,7 +292,7 @@ final class World implements AutoCloseable {
   @Override
   public void close() {
     for (Member member : members()) {
-      RunningMember life = member.life();
+      Incarnation life = member.life();
       if (life != null) {
         life.kill();
       }

@@ -11,7 +11,7 @@
  *   Settings         the limits of a run and the kinds of faults that occur
  *
  *   Member           the part of a member that survives a crash: disk, engine directories, votes
- *   RunningMember    one process of a member, from the key-value service down to its files
+ *   Incarnation    one process of a member, from the key-value service down to its files
  *   EngineStorage    the engine directories of a member
  *   EngineKind       the storage engines, those on disk over a simulated store
  *

@@ -59,7 +59,7 @@ class StandstillTest {
     return java.util.Objects.requireNonNull(world.leader(), "no leader");
   }
 
-  private static RunningMember life(Member member) {
+  private static Incarnation life(Member member) {
     return java.util.Objects.requireNonNull(member.life());
   }
 

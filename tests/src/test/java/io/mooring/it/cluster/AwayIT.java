@@ -9,7 +9,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;

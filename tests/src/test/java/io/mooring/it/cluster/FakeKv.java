@@ -15,7 +15,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.check.Change;
 import io.mooring.check.FakeStore;
 import io.mooring.check.FakeStore.Write;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.machine.Machine;
 import io.mooring.machine.hash.StateHash;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import java.io.IOException;

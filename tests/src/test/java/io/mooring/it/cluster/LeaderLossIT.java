@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
 import java.time.Duration;

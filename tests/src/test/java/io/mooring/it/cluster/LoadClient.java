@@ -15,7 +15,7 @@ import io.mooring.check.Operation.Mode;
 import io.mooring.check.Operation.Outcome;
 import io.mooring.check.Version;
 import io.mooring.sim.Calls;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,7 +8,7 @@ import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.check.Change;
 import io.mooring.check.WatchTape;
 import io.mooring.check.WatchTape.Response;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.mooring.check.Report;
 import io.mooring.check.Verdicts;
 import io.mooring.check.WatchTape;
 import io.mooring.sim.Calls;
-import io.mooring.simulated.KeySpace;
+import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient.Reply;
 import java.time.Duration;
 import java.util.ArrayList;

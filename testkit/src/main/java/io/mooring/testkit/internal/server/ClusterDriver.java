@@ -2,8 +2,8 @@ package io.mooring.testkit.internal.server;
 
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.member.ControlledMember;
 import io.mooring.member.FreePorts;
+import io.mooring.member.control.ControlledMember;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.testkit.internal.bridge.ClientCredentials;
 import io.mooring.testkit.internal.bridge.ClusterControl;

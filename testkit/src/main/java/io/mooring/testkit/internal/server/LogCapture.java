@@ -1,6 +1,6 @@
 package io.mooring.testkit.internal.server;
 
-import io.mooring.member.ControlledMember;
+import io.mooring.member.control.ControlledMember;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.jspecify.annotations.Nullable;

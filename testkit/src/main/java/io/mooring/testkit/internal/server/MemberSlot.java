@@ -2,7 +2,7 @@ package io.mooring.testkit.internal.server;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.machine.View;
-import io.mooring.member.ControlledMember;
+import io.mooring.member.control.ControlledMember;
 import io.mooring.testkit.internal.bridge.MemberIdentity;
 import java.net.URI;
 import java.time.Duration;

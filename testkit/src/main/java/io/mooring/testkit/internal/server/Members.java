@@ -1,6 +1,6 @@
 package io.mooring.testkit.internal.server;
 
-import io.mooring.member.ControlledMember;
+import io.mooring.member.control.ControlledMember;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

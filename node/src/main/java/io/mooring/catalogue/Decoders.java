@@ -1,0 +1,182 @@
+package io.mooring.catalogue;
+
+import static io.mooring.catalogue.Fields.atLeast;
+import static io.mooring.catalogue.Fields.required;
+import static io.mooring.catalogue.Fields.strings;
+import static io.mooring.catalogue.Fields.text;
+import static io.mooring.client.internal.JsonFields.field;
+
+import io.mooring.catalogue.Instance.Registration;
+import io.mooring.client.internal.ControlValue;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the values that frameworks write. Only an address is required. Any other field that is
+ * absent, or has another type, gets the default of its framework.
+ */
+final class Decoders {
+
+  static final int DEFAULT_WEIGHT = 100;
+  private static final int KITEX_WEIGHT = 10;
+  private static final int SKYDNS_PRIORITY = 10;
+
+  private Decoders() {}
+
+  /** Returns the instance in a key; null for a value that is well-formed, but no instance. */
+  static @Nullable Registration instance(Source source, byte[] key, String value)
+      throws MalformedException {
+    Registration found =
+        switch (source.layout()) {
+          case MOORING -> underServices(object(value), source.equals(Source.STANDBY));
+          case KRATOS -> kratos(Layout.KRATOS, object(value), Status.UP);
+          case GO_MICRO -> goMicro(object(value));
+          case KITEX, HERTZ -> kitex(source.layout(), object(value));
+          case DUBBO -> DubboDecoder.provider(KeyNames.lastSegment(key));
+          case SKYDNS -> skyDns(object(value));
+          case GO_ZERO -> goZero(value);
+          case GRPC -> grpc(object(value), Status.UP);
+        };
+    if (found != null && Endpoint.parse(found.urls().get(0)) == null) {
+      throw new MalformedException("the address is neither HOST:PORT nor a URL with a host");
+    }
+    return found;
+  }
+
+  /** Four frameworks write here; their fields tell them apart. */
+  private static Registration underServices(JsonObject json, boolean standby)
+      throws MalformedException {
+    Status status = standby ? standbyStatus(json) : Status.UP;
+    boolean hasAddr = field(json, "Addr") instanceof String;
+    if (field(json, "endpoints") instanceof JsonArray urls && !urls.isEmpty()) {
+      return kratos(hasAddr ? Layout.MOORING : Layout.KRATOS, json, status);
+    }
+    if (hasAddr) {
+      return grpc(json, status);
+    }
+    if (field(json, "serviceName") != null && !standby) {
+      return DubboDecoder.application(json);
+    }
+    throw new MalformedException("the value has neither \"endpoints\" nor \"Addr\"");
+  }
+
+  private static Status standbyStatus(JsonObject json) {
+    return switch (text(json, "status")) {
+      case "STARTING" -> Status.STARTING;
+      case "DRAINED" -> Status.DRAINED;
+      default -> Status.DOWN;
+    };
+  }
+
+  private static Registration kratos(Layout layout, JsonObject json, Status status)
+      throws MalformedException {
+    if (!(field(json, "endpoints") instanceof JsonArray endpoints) || endpoints.isEmpty()) {
+      throw new MalformedException("the value has no \"endpoints\"");
+    }
+    List<String> urls = new ArrayList<>();
+    endpoints.forEach(url -> urls.add(String.valueOf(url)));
+    // Kratos picks an endpoint by its scheme, so one without a host must not hide the others.
+    urls.sort(Comparator.comparing(url -> Endpoint.parse(url) == null));
+    return weighted(layout, urls, text(json, "version"), strings(json, "metadata"), status);
+  }
+
+  private static Registration grpc(JsonObject json, Status status) throws MalformedException {
+    List<String> urls = List.of(url("grpc", required(json, "Addr")));
+    return weighted(Layout.GRPC, urls, "", strings(json, "Metadata"), status);
+  }
+
+  private static Registration goZero(String value) {
+    return weighted(Layout.GO_ZERO, List.of(url("grpc", value.strip())), "", Map.of(), Status.UP);
+  }
+
+  /** Each key has one node. The field {@code endpoints} describes methods, not addresses. */
+  private static Registration goMicro(JsonObject json) throws MalformedException {
+    if (!(field(json, "nodes") instanceof JsonArray nodes
+        && !nodes.isEmpty()
+        && nodes.getValue(0) instanceof JsonObject node)) {
+      throw new MalformedException("the value has no \"nodes\"");
+    }
+    Map<String, String> metadata = strings(json, "metadata");
+    metadata.putAll(strings(node, "metadata"));
+    // Early versions have the host alone in "address".
+    int port = atLeast(1, field(node, "port"), 0);
+    String address = required(node, "address");
+    List<String> urls = List.of(port == 0 ? address : new Endpoint("", address, port).address());
+    return weighted(Layout.GO_MICRO, urls, text(json, "version"), metadata, Status.UP);
+  }
+
+  private static Registration kitex(Layout layout, JsonObject json) throws MalformedException {
+    String address = required(json, "address");
+    return new Registration(
+        layout,
+        List.of(layout == Layout.HERTZ ? url("http", address) : address),
+        "",
+        strings(json, "tags"),
+        atLeast(1, field(json, "weight"), KITEX_WEIGHT),
+        0,
+        Status.UP);
+  }
+
+  /** Records of text alone, and those of mail servers, are no instances. */
+  private static @Nullable Registration skyDns(JsonObject json) throws MalformedException {
+    if (Boolean.TRUE.equals(field(json, "mail"))
+        || (text(json, "host").isEmpty() && !text(json, "text").isEmpty())) {
+      return null;
+    }
+    Map<String, String> metadata = new TreeMap<>();
+    for (String name : List.of("group", "text", "ttl")) {
+      if (field(json, name) != null) {
+        metadata.put(name, String.valueOf(field(json, name)));
+      }
+    }
+    return new Registration(
+        Layout.SKYDNS,
+        List.of(Fields.hostAndPort(json).address()),
+        "",
+        metadata,
+        atLeast(1, field(json, "weight"), DEFAULT_WEIGHT),
+        Math.min(Character.MAX_VALUE, atLeast(1, field(json, "priority"), SKYDNS_PRIORITY)),
+        Status.UP);
+  }
+
+  static Control control(String service, byte[] key, String value, long modRevision)
+      throws MalformedException {
+    try {
+      ControlValue it = ControlValue.parse(value);
+      String id = KeyNames.lastSegment(key);
+      return new Control(
+          service, id, it.drain(), it.weight(), it.by(), it.reason(), it.time(), modRevision);
+    } catch (IllegalArgumentException e) {
+      throw new MalformedException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static Registration weighted(
+      Layout layout,
+      List<String> urls,
+      String version,
+      Map<String, String> metadata,
+      Status status) {
+    int weight = atLeast(1, metadata.get("weight"), DEFAULT_WEIGHT);
+    return new Registration(layout, urls, version, metadata, weight, 0, status);
+  }
+
+  static JsonObject object(String value) throws MalformedException {
+    try {
+      return new JsonObject(value);
+    } catch (DecodeException e) {
+      throw new MalformedException("the value is not a JSON object");
+    }
+  }
+
+  private static String url(String scheme, String address) {
+    return address.contains("://") ? address : scheme + "://" + address;
+  }
+}

@@ -1,0 +1,126 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Packs the texts of an instance into one array, and reads them again. As strings, a list and a map
+ * they would take four times the heap.
+ *
+ * <pre>
+ *   version   number of URLs   URL ...   (key value) ...
+ * </pre>
+ *
+ * Numbers are varints, and each text is its length followed by its UTF-8.
+ */
+final class Details {
+
+  private final byte[] bytes;
+  private int position;
+
+  private Details(byte[] bytes) {
+    this.bytes = bytes;
+  }
+
+  static byte[] pack(String version, List<String> urls, Map<String, String> metadata) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream(128);
+    write(out, version);
+    write(out, urls.size());
+    urls.forEach(url -> write(out, url));
+    metadata.forEach(
+        (key, value) -> {
+          write(out, key);
+          write(out, value);
+        });
+    return out.toByteArray();
+  }
+
+  private static void write(ByteArrayOutputStream out, String text) {
+    byte[] utf8 = text.getBytes(UTF_8);
+    write(out, utf8.length);
+    out.writeBytes(utf8);
+  }
+
+  private static void write(ByteArrayOutputStream out, int number) {
+    int rest = number;
+    for (; rest >= 0x80; rest >>>= 7) {
+      out.write(rest | 0x80);
+    }
+    out.write(rest);
+  }
+
+  static String version(byte[] packed) {
+    return new Details(packed).text();
+  }
+
+  static List<String> urls(byte[] packed) {
+    Details in = new Details(packed);
+    in.skipText();
+    List<String> urls = new ArrayList<>();
+    for (int left = in.number(); left > 0; left--) {
+      urls.add(in.text());
+    }
+    return urls;
+  }
+
+  static Map<String, String> metadata(byte[] packed) {
+    Map<String, String> metadata = new LinkedHashMap<>();
+    for (Details in = atMetadata(packed); in.position < packed.length; ) {
+      metadata.put(in.text(), in.text());
+    }
+    return metadata;
+  }
+
+  /** Returns whether the metadata have an entry, without unpacking them. */
+  static boolean hasMetadata(byte[] packed, byte[] key, byte[] value) {
+    for (Details in = atMetadata(packed); in.position < packed.length; in.skipText()) {
+      if (in.textEquals(key)) {
+        return in.textEquals(value);
+      }
+    }
+    return false;
+  }
+
+  private static Details atMetadata(byte[] packed) {
+    Details in = new Details(packed);
+    in.skipText();
+    for (int urls = in.number(); urls > 0; urls--) {
+      in.skipText();
+    }
+    return in;
+  }
+
+  private int number() {
+    int number = 0;
+    for (int shift = 0; ; shift += 7) {
+      byte next = bytes[position++];
+      number |= (next & 0x7f) << shift;
+      if (next >= 0) {
+        return number;
+      }
+    }
+  }
+
+  /** Moves past a text, and returns where its bytes begin. */
+  private int skipText() {
+    int length = number();
+    position += length;
+    return position - length;
+  }
+
+  private String text() {
+    int start = skipText();
+    return new String(bytes, start, position - start, UTF_8);
+  }
+
+  private boolean textEquals(byte[] text) {
+    int start = skipText();
+    return Arrays.equals(bytes, start, position, text, 0, text.length);
+  }
+}

@@ -1,0 +1,103 @@
+package io.mooring.catalogue;
+
+import static io.mooring.catalogue.Fields.atLeast;
+import static io.mooring.client.internal.JsonFields.field;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.catalogue.Instance.Registration;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.net.URLDecoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Reads the two kinds of registration of Dubbo and dubbo-go. */
+final class DubboDecoder {
+
+  private DubboDecoder() {}
+
+  /** Reads the provider of an interface. Its key ends with its URL, which has all its settings. */
+  static Registration provider(String encodedUrl) throws MalformedException {
+    String[] url;
+    try {
+      url = URLDecoder.decode(encodedUrl, UTF_8).split("\\?", 2);
+    } catch (IllegalArgumentException badEscape) {
+      throw new MalformedException("the key does not end with an encoded URL");
+    }
+    if (!url[0].contains("://")) {
+      throw new MalformedException("the key does not end with an encoded URL");
+    }
+    Map<String, String> settings = new TreeMap<>();
+    for (String setting : url.length == 2 ? url[1].split("&", -1) : new String[0]) {
+      String[] pair = setting.split("=", 2);
+      if (!pair[0].isEmpty()) {
+        settings.put(pair[0], pair.length == 2 ? pair[1] : "");
+      }
+    }
+    boolean off =
+        setting(settings, "enabled").equalsIgnoreCase("false")
+            || setting(settings, "disabled").equalsIgnoreCase("true");
+    return registration(List.of(url[0]), settings, weight(settings), off);
+  }
+
+  /** Reads an application. dubbo-go has the field {@code Enable}, and one for the weight. */
+  static Registration application(JsonObject json) throws MalformedException {
+    Map<String, String> metadata = Fields.strings(json, "metadata");
+    boolean off =
+        Stream.of("enabled", "enable", "healthy")
+            .anyMatch(name -> Boolean.FALSE.equals(field(json, name)));
+    int weight = atLeast(1, field(json, "weight"), weight(metadata));
+    return registration(urls(Fields.hostAndPort(json), metadata), metadata, weight, off);
+  }
+
+  /** Consumers call the port of their protocol. That of the application itself comes first. */
+  private static List<String> urls(Endpoint main, Map<String, String> metadata) {
+    List<String> own = new ArrayList<>();
+    List<String> others = new ArrayList<>();
+    for (Object entry : protocols(metadata)) {
+      if (entry instanceof JsonObject protocol) {
+        int port = atLeast(1, field(protocol, "port"), 0);
+        String address = new Endpoint("", main.host(), port).address();
+        String url = Fields.text(protocol, "protocol") + "://" + address;
+        if (port > 0 && Endpoint.parse(url) != null) {
+          (port == main.port() ? own : others).add(url);
+        }
+      }
+    }
+    if (own.isEmpty()) {
+      own.add(main.address());
+    }
+    own.addAll(others);
+    return own;
+  }
+
+  private static JsonArray protocols(Map<String, String> metadata) {
+    try {
+      return new JsonArray(metadata.getOrDefault("dubbo.endpoints", "[]"));
+    } catch (DecodeException e) {
+      return new JsonArray();
+    }
+  }
+
+  private static Registration registration(
+      List<String> urls, Map<String, String> settings, int weight, boolean off) {
+    String version = setting(settings, "version");
+    Status status = off ? Status.DOWN : Status.UP;
+    return new Registration(Layout.DUBBO, urls, version, settings, weight, 0, status);
+  }
+
+  private static int weight(Map<String, String> settings) {
+    String weight = setting(settings, "weight");
+    return Math.max(0, atLeast(Integer.MIN_VALUE, weight, Decoders.DEFAULT_WEIGHT));
+  }
+
+  /** Dubbo 2.7 writes a setting that a provider inherits as {@code default.NAME}. */
+  private static String setting(Map<String, String> settings, String name) {
+    String own = settings.getOrDefault(name, "");
+    return own.isEmpty() ? settings.getOrDefault("default." + name, "") : own;
+  }
+}

@@ -1,0 +1,108 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the service to which a key belongs. The key alone decides, never the value: the event of a
+ * delete has no value, and so the catalogue needs no second index by key.
+ */
+final class KeyNames {
+
+  private KeyNames() {}
+
+  /**
+   * Returns the name of a key's service; null for a key that its framework keeps beside the
+   * instances.
+   */
+  static @Nullable String serviceOf(Source source, byte[] key) throws MalformedException {
+    if (!UnsafeByteOperations.unsafeWrap(key).isValidUtf8()) {
+      throw new MalformedException("the key is not UTF-8");
+    }
+    String path = new String(key, UTF_8).substring(source.prefix().length());
+    if (path.chars().anyMatch(Character::isISOControl)) {
+      throw new MalformedException("the key has a control character");
+    }
+    return switch (source.layout()) {
+      case MOORING -> source.equals(Source.CONTROL) ? directory(path) : firstOfTwo(path);
+      case KRATOS, GO_MICRO, KITEX, HERTZ -> directory(path);
+      case GO_ZERO, GRPC ->
+          path.isEmpty() || path.contains("/") ? directory(path) : lastSegment(source.prefix());
+      case DUBBO -> dubboInterface(path);
+      case SKYDNS -> domain(path);
+    };
+  }
+
+  /** Returns the prefix of a source's keys that may belong to a service. */
+  static String prefixOf(Source source, String service) {
+    return switch (source.layout()) {
+      case GO_ZERO, GRPC ->
+          source.prefix() + (service.equals(lastSegment(source.prefix())) ? "" : service + "/");
+      // A segment of the key may have dots itself, so the name does not tell where it is.
+      case SKYDNS -> source.prefix();
+      default -> source.prefix() + service + "/";
+    };
+  }
+
+  private static String directory(String path) throws MalformedException {
+    int slash = path.lastIndexOf('/');
+    if (slash <= 0 || slash == path.length() - 1) {
+      throw new MalformedException("the key does not end with NAME/ID");
+    }
+    return path.substring(0, slash);
+  }
+
+  /** Dubbo gives the directory of an application a key of its own. */
+  private static @Nullable String firstOfTwo(String path) throws MalformedException {
+    if (!path.contains("/")) {
+      return null;
+    }
+    String name = directory(path);
+    if (name.contains("/")) {
+      throw new MalformedException("the name or the id contains a slash");
+    }
+    return name;
+  }
+
+  private static String lastSegment(String prefix) {
+    int end = prefix.length() - 1;
+    return prefix.substring(prefix.lastIndexOf('/', end - 1) + 1, end);
+  }
+
+  /** The other keys are directories, consumers, routing rules and configuration. */
+  private static @Nullable String dubboInterface(String path) {
+    String[] parts = path.split("/", -1);
+    return parts.length == 3 && !parts[0].isEmpty() && parts[1].equals("providers")
+        ? parts[0]
+        : null;
+  }
+
+  /** SkyDNS keeps its configuration and the reverse records beside the instances. */
+  private static @Nullable String domain(String path) throws MalformedException {
+    if (path.equals("config") || path.startsWith("arpa/in-addr/") || path.startsWith("arpa/ip6/")) {
+      return null;
+    }
+    List<String> labels = new ArrayList<>(List.of(directory(path).split("/", -1)));
+    Collections.reverse(labels);
+    return String.join(".", labels);
+  }
+
+  /** Returns where the last segment of a key begins. */
+  static int lastSegmentAt(byte[] key) {
+    int start = key.length;
+    while (start > 0 && key[start - 1] != '/') {
+      start--;
+    }
+    return start;
+  }
+
+  static String lastSegment(byte[] key) {
+    int start = lastSegmentAt(key);
+    return new String(key, start, key.length - start, UTF_8);
+  }
+}

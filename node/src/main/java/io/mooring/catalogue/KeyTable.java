@@ -1,0 +1,64 @@
+package io.mooring.catalogue;
+
+import io.mooring.api.storage.tree.PersistentTree;
+import io.mooring.api.storage.tree.TreeEditor;
+import io.mooring.api.storage.tree.TreeReader;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Values by their keys in the store, within a limit of memory. For one thread. */
+final class KeyTable<V> {
+
+  /** The heap of a small value, the header of its key and their place in the tree. */
+  private static final int FIXED_BYTES = 96;
+
+  private final long maxBytes;
+  private final ToIntFunction<V> valueBytes;
+  private final TreeEditor<V> values = PersistentTree.<V>empty().edit();
+  private long bytes;
+
+  KeyTable(long maxBytes, ToIntFunction<V> valueBytes) {
+    this.maxBytes = maxBytes;
+    this.valueBytes = valueBytes;
+  }
+
+  @Nullable V get(byte[] key) {
+    return values.get(key);
+  }
+
+  TreeReader<V> values() {
+    return values;
+  }
+
+  boolean isEmpty() {
+    return values.size() == 0;
+  }
+
+  /** Adds or replaces a value. If it does not fit, the key has none, and the result is false. */
+  boolean put(byte[] key, V value) {
+    remove(key);
+    if (bytes + sizeBytes(key, value) > maxBytes) {
+      return false;
+    }
+    values.put(key, value);
+    bytes += sizeBytes(key, value);
+    return true;
+  }
+
+  void remove(byte[] key) {
+    V removed = values.remove(key);
+    bytes -= removed == null ? 0 : sizeBytes(key, removed);
+  }
+
+  private long sizeBytes(byte[] key, V value) {
+    return (long) FIXED_BYTES + key.length + valueBytes.applyAsInt(value);
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  PersistentTree<V> publish() {
+    return values.freeze();
+  }
+}

@@ -1,0 +1,35 @@
+package io.mooring.catalogue;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** The ways in which frameworks store an instance in a key. */
+public enum Layout {
+  MOORING,
+  KRATOS,
+  GO_MICRO,
+  KITEX,
+  HERTZ,
+  DUBBO,
+  SKYDNS,
+  GO_ZERO,
+  /** etcd's own resolver for gRPC in Go: the package {@code naming/endpoints}. */
+  GRPC;
+
+  private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
+
+  /** Returns the name in settings and in the JSON API, such as {@code go-zero}. */
+  public String text() {
+    return text;
+  }
+
+  /** Returns the layout with a {@link #text}, or null. */
+  public static @Nullable Layout named(String text) {
+    for (Layout layout : values()) {
+      if (layout.text.equals(text)) {
+        return layout;
+      }
+    }
+    return null;
+  }
+}

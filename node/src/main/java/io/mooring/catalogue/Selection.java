@@ -1,0 +1,124 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.storage.tree.PersistentTree;
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.machine.mvcc.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The instances that a reader asks for, among those whose keys it may read. Immutable. */
+public final class Selection {
+
+  private final Predicate<KeyRange> readable;
+  private final List<Predicate<Instance>> conditions;
+
+  private Selection(Predicate<KeyRange> readable, List<Predicate<Instance>> conditions) {
+    this.readable = readable;
+    this.conditions = conditions;
+  }
+
+  /** Selects all instances with readable keys. */
+  public static Selection of(Predicate<KeyRange> readable) {
+    return new Selection(readable, List.of());
+  }
+
+  /** Narrows it down. */
+  public Selection and(Predicate<Instance> condition) {
+    List<Predicate<Instance>> all = new ArrayList<>(conditions);
+    all.add(condition);
+    return new Selection(readable, all);
+  }
+
+  /** Narrows it down to instances with an entry in their metadata. */
+  public Selection withMetadata(String key, String value) {
+    byte[] keyBytes = key.getBytes(UTF_8);
+    byte[] valueBytes = value.getBytes(UTF_8);
+    return and(instance -> instance.hasMetadata(keyBytes, valueBytes));
+  }
+
+  /** Narrows it down to instances that have a text in their id, endpoints, version or metadata. */
+  public Selection containing(String text) {
+    Predicate<String> found = contains(text);
+    return and(
+        instance ->
+            Stream.of(instance.id(), instance.version()).anyMatch(found)
+                || instance.urls().stream().anyMatch(found)
+                || instance.metadata().values().stream().anyMatch(found));
+  }
+
+  /** Returns the test of whether a text contains a part, in any case. */
+  public static Predicate<String> contains(String part) {
+    String lower = part.toLowerCase(Locale.ROOT);
+    return text -> text.toLowerCase(Locale.ROOT).contains(lower);
+  }
+
+  /** Returns whether the reader may read a key. */
+  public boolean mayRead(byte[] key) {
+    return readable.test(new KeyRange(key, null, true));
+  }
+
+  /** Returns whether an instance is selected. */
+  public boolean has(Instance instance) {
+    return meetsConditions(instance) && mayRead(instance.key());
+  }
+
+  private boolean meetsConditions(Instance instance) {
+    for (Predicate<Instance> condition : conditions) {
+      if (!condition.test(instance)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** One check serves most readers, who may read a whole directory or nothing in it. */
+  private boolean mayReadAll(Service service) {
+    PersistentTree<Instance> all = service.instances();
+    byte[] end = KeyRange.successor(all.valueAt(all.size() - 1).key());
+    return readable.test(new KeyRange(all.valueAt(0).key(), end, false));
+  }
+
+  /** Visits the selected instances of a service, in the order of their keys. */
+  public void forEach(Service service, Consumer<Instance> visitor) {
+    boolean allReadable = mayReadAll(service);
+    for (TreeCursor<Instance> all = service.instances().cursor(); all.next(); ) {
+      if (meetsConditions(all.value()) && (allReadable || mayRead(all.key()))) {
+        visitor.accept(all.value());
+      }
+    }
+  }
+
+  /** Counts the selected instances of a service. */
+  public Tally count(Service service) {
+    if (conditions.isEmpty() && mayReadAll(service)) {
+      return service.tally();
+    }
+    Tally tally = new Tally();
+    forEach(service, instance -> tally.add(instance, 1));
+    return tally;
+  }
+
+  /**
+   * Returns a change as this reader sees it, or null. An instance that enters the selection
+   * arrives, and one that drops out of it leaves.
+   *
+   * @param service the only one of interest; null for all
+   */
+  public @Nullable Change view(Change change, @Nullable String service) {
+    if (service != null && !service.equals(change.service())) {
+      return null;
+    }
+    Instance before = change.before() != null && has(change.before()) ? change.before() : null;
+    Instance after = change.after() != null && has(change.after()) ? change.after() : null;
+    return before == null && after == null
+        ? null
+        : new Change(change.service(), before, after, change.revision(), change.unixMs());
+  }
+}

@@ -1,0 +1,59 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.storage.tree.PersistentTree;
+import io.mooring.api.storage.tree.TreeEditor;
+import org.jspecify.annotations.Nullable;
+
+/** Changes a {@link Service}, copying only the paths of its trees that it touches. */
+final class ServiceEditor {
+
+  /** The heap of a service without its instances: mostly the first leaf of each of its trees. */
+  private static final int FIXED_BYTES = 1_536;
+
+  private final String name;
+  private final TreeEditor<Instance> instances;
+  private final TreeEditor<Instance> up;
+  private final Tally tally;
+
+  /** Begins with a service, or with no instances. */
+  ServiceEditor(String name, @Nullable Service from) {
+    this.name = from == null ? name : from.name();
+    instances = (from == null ? PersistentTree.<Instance>empty() : from.instances()).edit();
+    up = (from == null ? PersistentTree.<Instance>empty() : from.up()).edit();
+    tally = from == null ? new Tally() : from.tally().copy();
+  }
+
+  /** Estimates the heap of a service without its instances. */
+  static int sizeBytes(String name) {
+    return FIXED_BYTES + 2 * name.getBytes(UTF_8).length;
+  }
+
+  String name() {
+    return name;
+  }
+
+  TreeEditor<Instance> instances() {
+    return instances;
+  }
+
+  void add(Instance instance) {
+    instances.put(instance.key(), instance);
+    if (instance.status() == Status.UP) {
+      up.put(instance.key(), instance);
+    }
+    tally.add(instance, 1);
+  }
+
+  void remove(Instance instance) {
+    instances.remove(instance.key());
+    up.remove(instance.key());
+    tally.add(instance, -1);
+  }
+
+  /** Ends the editing. Returns null if no instance is left. */
+  @Nullable Service freeze() {
+    return instances.size() == 0 ? null : new Service(name, instances.freeze(), up.freeze(), tally);
+  }
+}

@@ -1,0 +1,44 @@
+package io.mooring.catalogue;
+
+import io.mooring.client.internal.RegistryKeys;
+import java.util.List;
+
+/** A prefix that the catalogue follows, and the layout of the keys under it. */
+public record Source(Layout layout, String prefix) {
+
+  /** The instances of the Java client that are up. Dubbo's applications register here too. */
+  public static final Source SERVING = new Source(Layout.MOORING, RegistryKeys.SERVING);
+
+  /** The instances of the Java client that are not up. */
+  public static final Source STANDBY = new Source(Layout.MOORING, RegistryKeys.STANDBY);
+
+  /** The operators' control keys, which are no instances. */
+  public static final Source CONTROL = new Source(Layout.MOORING, Control.PREFIX);
+
+  /** What is followed without any setting. */
+  public static final List<Source> DEFAULTS =
+      List.of(
+          SERVING,
+          STANDBY,
+          CONTROL,
+          new Source(Layout.KRATOS, "/microservices/"),
+          new Source(Layout.GO_MICRO, "/micro/registry/"),
+          new Source(Layout.GO_MICRO, "/micro-registry/"),
+          new Source(Layout.KITEX, "kitex/registry-etcd/"),
+          new Source(Layout.HERTZ, "hertz/registry-etcd/"),
+          new Source(Layout.DUBBO, "/dubbo/"),
+          new Source(Layout.SKYDNS, "/skydns/"));
+
+  /** Returns the prefix of those of its keys that may belong to a service. */
+  public String prefixOf(String service) {
+    return KeyNames.prefixOf(this, service);
+  }
+
+  /**
+   * Returns whether instances are known by their address, and not by the end of their key. That of
+   * Dubbo has the time of its start, and that of go-zero its lease, so a drain would not last.
+   */
+  boolean idIsAddress() {
+    return layout == Layout.DUBBO || layout == Layout.GO_ZERO;
+  }
+}

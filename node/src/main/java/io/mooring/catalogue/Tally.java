@@ -1,0 +1,49 @@
+package io.mooring.catalogue;
+
+import java.util.Arrays;
+import java.util.List;
+
+/** Counts instances by status and by framework. That of a {@link Service} never changes. */
+public final class Tally {
+
+  private static final List<Layout> LAYOUTS = List.of(Layout.values());
+
+  private final int[] byStatus;
+  private final int[] byLayout;
+
+  Tally() {
+    this(new int[Status.values().length], new int[LAYOUTS.size()]);
+  }
+
+  private Tally(int[] byStatus, int[] byLayout) {
+    this.byStatus = byStatus;
+    this.byLayout = byLayout;
+  }
+
+  Tally copy() {
+    return new Tally(byStatus.clone(), byLayout.clone());
+  }
+
+  @SuppressWarnings("EnumOrdinal") // never stored
+  void add(Instance instance, int count) {
+    byStatus[instance.status().ordinal()] += count;
+    byLayout[instance.layout().ordinal()] += count;
+  }
+
+  /** Returns the number of all instances. */
+  public int total() {
+    return Arrays.stream(byStatus).sum();
+  }
+
+  /** Returns the number of instances with a status. */
+  @SuppressWarnings("EnumOrdinal") // never stored
+  public int with(Status status) {
+    return byStatus[status.ordinal()];
+  }
+
+  /** Returns the frameworks that have an instance. */
+  @SuppressWarnings("EnumOrdinal") // never stored
+  public List<Layout> layouts() {
+    return LAYOUTS.stream().filter(layout -> byLayout[layout.ordinal()] > 0).toList();
+  }
+}

@@ -1,0 +1,257 @@
+package io.mooring.catalogue.control;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.Compare;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.base.MemberInfo;
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Access;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.raft.Consensus;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.local.LocalClient;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * What the catalogue's API needs of the member: who may read which keys, the time of leases, and
+ * writes of control keys. Those go through the KV service with the caller's own credentials.
+ *
+ * <p>One for each client loop, and confined to it.
+ */
+public final class CatalogueService {
+
+  /** A list does not wait longer for the leader; it then goes without the times of leases. */
+  private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Questions of one list that are on their way to the leader, beside the renewals of clients. */
+  private static final int PARALLEL_QUESTIONS = 16;
+
+  private static final int WRITE_ATTEMPTS = 10;
+
+  private static final WireError CONTENDED =
+      new TransportError(Code.ABORTED, "mooring: others keep changing the control key; try again");
+
+  private static final Access SOME_KEY = Access.reading(new KeyRange(new byte[1], null, true));
+
+  private final MemberInfo member;
+  private final Consensus consensus;
+  private final AccessControl access;
+  private final LocalClient client;
+  private final LeaseClient leases;
+
+  public CatalogueService(
+      MemberInfo member,
+      Consensus consensus,
+      AccessControl access,
+      LocalClient client,
+      LeaseClient leases) {
+    this.member = member;
+    this.consensus = consensus;
+    this.access = access;
+    this.client = client;
+    this.leases = leases;
+  }
+
+  /** A caller, and the state of this member in which it was authorized. Any thread. */
+  public static final class Reader {
+
+    private final Caller caller;
+    private final View view;
+
+    private Reader(Caller caller, View view) {
+      this.caller = caller;
+      this.view = view;
+    }
+
+    /** Returns the name of its user; empty while authentication is off. */
+    public String user() {
+      return caller.user();
+    }
+
+    /** Returns whether a Range of these keys would be allowed. */
+    public boolean mayRead(KeyRange keys) {
+      AuthTable auth = view.auth();
+      return !auth.enabled() || Authorizer.check(auth, caller, Access.reading(keys)) == null;
+    }
+
+    /** Returns the state, for the TTLs of leases. */
+    public View view() {
+      return view;
+    }
+  }
+
+  /** Authenticates a caller that reads. Any user may; it sees what it has permissions for. */
+  public Future<Reader> reader(CallContext context) {
+    View view = consensus.view();
+    return access
+        .callerWith(context, view, Access.need(Access.Need.USER))
+        .map(
+            caller -> {
+              // An outdated token may read nothing. That must be an error, not an empty list.
+              if (Authorizer.check(view.auth(), caller, SOME_KEY) == EtcdError.OLD_AUTH_REVISION) {
+                throw EtcdError.OLD_AUTH_REVISION.exception();
+              }
+              return new Reader(caller, view);
+            });
+  }
+
+  /**
+   * Returns a reader with the permissions that its user has now. A stream may outlive its token.
+   *
+   * @throws io.mooring.api.error.EtcdException if the user is gone, or if users were enabled
+   */
+  public Reader refresh(Reader reader) {
+    View view = consensus.view();
+    AuthTable auth = view.auth();
+    if (auth.enabled() && auth.user(reader.user()) == null) {
+      throw (reader.user().isEmpty() ? EtcdError.USER_EMPTY : EtcdError.PERMISSION_DENIED)
+          .exception();
+    }
+    return new Reader(new Caller(reader.user(), auth.revision()), view);
+  }
+
+  /** Returns the id of the cluster, which a restore changes. */
+  public long clusterId() {
+    return member.clusterId();
+  }
+
+  /**
+   * Returns whether the cluster has reached a revision, and waits until this member has, too. It
+   * never fails: if the leader does not answer in time, the revision counts as not reached.
+   */
+  public Future<Boolean> hasReached(CallContext context, long revision) {
+    if (revision <= consensus.view().revision()) {
+      return Future.succeededFuture(true);
+    }
+    return consensus
+        .linearizable(context.loop(), context.loop().nowNs() + LEADER_WAIT_NS)
+        .map(view -> revision <= view.revision())
+        .otherwise(false);
+  }
+
+  /** Authenticates a caller, and checks that it may write a key. */
+  public Future<Reader> writer(CallContext context, String key) {
+    View view = consensus.view();
+    if (view.members().isLearner(member.memberId())) {
+      return Future.failedFuture(EtcdError.LEARNER_UNSUPPORTED.exception());
+    }
+    Access writing = Access.writing(KeyRange.of(ByteString.copyFromUtf8(key), ByteString.EMPTY));
+    return access.callerWith(context, view, writing).map(caller -> new Reader(caller, view));
+  }
+
+  /**
+   * Changes a key without losing what someone else writes meanwhile.
+   *
+   * @param edit from the old value to the new one; an empty text stands for no key
+   */
+  public Future<Void> edit(CallContext context, String key, UnaryOperator<String> edit) {
+    return edit(context, ByteString.copyFromUtf8(key), edit, WRITE_ATTEMPTS);
+  }
+
+  private Future<Void> edit(
+      CallContext context, ByteString key, UnaryOperator<String> edit, int attempts) {
+    if (attempts == 0) {
+      return Future.failedFuture(CONTENDED.exception());
+    }
+    return client
+        .range(context, RangeRequest.newBuilder().setKey(key).build())
+        .compose(
+            found -> {
+              KeyValue old =
+                  found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
+              String before = old.getValue().toStringUtf8();
+              String after = edit.apply(before);
+              return after.equals(before)
+                  ? Future.succeededFuture(true)
+                  : client.txn(context, replace(key, old, after)).map(done -> done.getSucceeded());
+            })
+        .compose(done -> done ? Future.succeededFuture() : edit(context, key, edit, attempts - 1));
+  }
+
+  private static TxnRequest replace(ByteString key, KeyValue old, String value) {
+    RequestOp.Builder write = RequestOp.newBuilder();
+    if (value.isEmpty()) {
+      write.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+    } else {
+      write.setRequestPut(
+          PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value)));
+    }
+    return TxnRequest.newBuilder()
+        .addCompare(
+            Compare.newBuilder()
+                .setKey(key)
+                .setTarget(Compare.CompareTarget.MOD)
+                .setModRevision(old.getModRevision()))
+        .addSuccess(write)
+        .build();
+  }
+
+  /** Deletes a key, and returns whether it existed. */
+  public Future<Boolean> delete(CallContext context, String key) {
+    return client.delete(context, ByteString.copyFromUtf8(key)).map(it -> it.getDeleted() > 0);
+  }
+
+  /**
+   * Asks the leader for the remaining time of leases. It never fails.
+   *
+   * @return by id, as in {@link LeaseExpiry#remainingNs}; without leases that are gone, and those
+   *     for which no answer came in time
+   */
+  public Future<Map<Long, Long>> remainingNs(CallContext context, Set<Long> leaseIds) {
+    long deadlineNs = context.loop().nowNs() + LEADER_WAIT_NS;
+    Map<Long, Long> times = new HashMap<>();
+    Iterator<Long> ids = leaseIds.iterator();
+    List<Future<Void>> lanes =
+        Stream.generate(() -> askEach(ids, deadlineNs, times)).limit(PARALLEL_QUESTIONS).toList();
+    // A leader that has lost its quorum holds back its answers beyond the deadline.
+    Promise<Map<Long, Long>> result = context.loop().promise();
+    var timer = context.loop().timer(LEADER_WAIT_NS, () -> result.tryComplete(Map.copyOf(times)));
+    Future.join(lanes)
+        .onComplete(
+            done -> {
+              timer.cancel();
+              result.tryComplete(times);
+            });
+    return result.future();
+  }
+
+  private Future<Void> askEach(Iterator<Long> ids, long deadlineNs, Map<Long, Long> times) {
+    if (!ids.hasNext()) {
+      return Future.succeededFuture();
+    }
+    long id = ids.next();
+    return leases
+        .remainingNs(deadlineNs, id)
+        .compose(
+            remainingNs -> {
+              if (remainingNs != LeaseExpiry.UNKNOWN) {
+                times.put(id, remainingNs);
+              }
+              return askEach(ids, deadlineNs, times);
+            });
+  }
+}

@@ -1,0 +1,203 @@
+package io.mooring.config;
+
+import io.mooring.base.MemberUrl;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a member inside another program. They have the server's flags and rules, but no
+ * environment, and other defaults: a guest takes no well-known port and no directory that it was
+ * not given, and it advertises the URLs on which it listens. Immutable.
+ */
+public final class EmbeddedSettings {
+
+  /** The program's own logging back end decides about these. */
+  private static final List<String> LOG_FLAGS =
+      List.of(
+          "log-level",
+          "log-format",
+          "log-outputs",
+          "enable-log-rotation",
+          "log-rotation-config-json");
+
+  private final Set<String> engines;
+  private final Map<String, String> flags;
+  private final Settings settings;
+  private final NodeConfig config;
+
+  private EmbeddedSettings(Map<String, String> flags, Set<String> engines) {
+    this.engines = engines;
+    this.flags = flags;
+    this.settings = Settings.resolve(flags, Map.of());
+    this.config = NodeConfig.read(settings, engines);
+  }
+
+  /**
+   * Reads and checks settings. Changes no file and opens no socket.
+   *
+   * @param given values by flag name; one of them may name a configuration file
+   * @param engines names of the available storage engines
+   * @param storedEngine returns the engine that has written a data directory; null for none
+   * @throws ConfigException names the first setting that is unknown or invalid, and the rule
+   */
+  public static EmbeddedSettings read(
+      Map<String, String> given,
+      Set<String> engines,
+      Function<Path, @Nullable String> storedEngine) {
+    given.keySet().forEach(EmbeddedSettings::checkName);
+    Settings own = Settings.resolve(given, Map.of());
+    Map<String, String> flags = new LinkedHashMap<>(given);
+    addClientUrls(own, flags);
+    addPeerUrls(own, flags);
+    Path dataDir = own.get("data-dir").path(own.get("data-dir").value());
+    if (dataDir == null && own.isSet("data-dir")) {
+      // More likely a variable that is not set than a wish to lose the data at the next stop.
+      throw own.get("data-dir").refuse("must not be empty; leave it out for a temporary directory");
+    }
+    if (dataDir == null && !own.isSet("unsafe-no-fsync")) {
+      flags.put("unsafe-no-fsync", "true");
+    }
+    if (engines.isEmpty()) {
+      throw ConfigException.of(
+          "storage-engine: there is none on the class path; add io.mooring:mooring-storage-memory,"
+              + " mooring-storage-lmdb or mooring-storage-rocksdb");
+    }
+    if (!isGiven(own, "storage-engine")) {
+      String stored = dataDir == null ? null : storedEngine.apply(dataDir);
+      flags.put("storage-engine", stored == null ? defaultEngine(own, engines) : stored);
+    }
+    EmbeddedSettings read = new EmbeddedSettings(flags, engines);
+    read.checkPeerPorts();
+    return read;
+  }
+
+  /**
+   * Checks that there is a flag of this name.
+   *
+   * @throws ConfigException names the most similar one
+   */
+  public static void checkName(String flag) {
+    if (FlagCatalogue.instance().find(flag) == null) {
+      String hint = Nearest.hint(flag, FlagCatalogue.instance().names(), "");
+      throw ConfigException.of("unknown setting " + ConfigException.quote(flag) + hint);
+    }
+  }
+
+  private static boolean isGiven(Settings settings, String flag) {
+    return settings.isSet(flag) && !settings.get(flag).value().isBlank();
+  }
+
+  private static String defaultEngine(Settings own, Set<String> engines) {
+    String usual = own.get("storage-engine").flag().defaultValue();
+    return Stream.of(usual, "memory")
+        .filter(engines::contains)
+        .findFirst()
+        .orElse(Collections.min(engines));
+  }
+
+  private static void addClientUrls(Settings own, Map<String, String> flags) {
+    boolean listens = isGiven(own, "listen-client-urls");
+    if (!listens) {
+      flags.put("listen-client-urls", anyLocalPort(own, ""));
+    }
+    if (!isGiven(own, "advertise-client-urls")) {
+      flags.put(
+          "advertise-client-urls",
+          listens ? reachable(own.get("listen-client-urls")) : anyLocalPort(own, ""));
+    }
+  }
+
+  /** One of the three flags that name this member's peer URLs is enough. */
+  private static void addPeerUrls(Settings own, Map<String, String> flags) {
+    boolean listens = isGiven(own, "listen-peer-urls");
+    String advertised = String.join(",", own.get("initial-advertise-peer-urls").list());
+    if (!isGiven(own, "initial-advertise-peer-urls")) {
+      advertised = inInitialCluster(own);
+      if (advertised.isEmpty()) {
+        advertised = listens ? reachable(own.get("listen-peer-urls")) : anyLocalPort(own, "peer-");
+      }
+      flags.put("initial-advertise-peer-urls", advertised);
+    }
+    if (!listens) {
+      flags.put("listen-peer-urls", advertised);
+    }
+  }
+
+  /** Returns the default URL, which has TLS if the flags with a prefix provide a certificate. */
+  private static String anyLocalPort(Settings own, String prefix) {
+    boolean secure = isGiven(own, prefix + "cert-file") || own.get(prefix + "auto-tls").isTrue();
+    return (secure ? "https" : "http") + "://127.0.0.1:0";
+  }
+
+  private static String inInitialCluster(Settings own) {
+    String prefix = own.get("name").text() + "=";
+    return !isGiven(own, "initial-cluster")
+        ? ""
+        : own.get("initial-cluster").list().stream()
+            .filter(entry -> entry.startsWith(prefix))
+            .map(entry -> entry.substring(prefix.length()))
+            .collect(Collectors.joining(","));
+  }
+
+  private static String reachable(Setting listen) {
+    return listen.list().stream()
+        .map(text -> DefaultHost.replaceWildcard(UrlSettings.url(listen, text)).toString())
+        .collect(Collectors.joining(","));
+  }
+
+  /** The others of a list know this member by a port that nobody could have told them. */
+  private void checkPeerPorts() {
+    boolean listed = config.cluster().existing() || config.cluster().members().size() > 1;
+    List<URI> own = config.cluster().members().getOrDefault(config.name(), List.of());
+    if (listed && own.stream().anyMatch(url -> MemberUrl.port(url) == 0)) {
+      throw ConfigException.of(
+          "initial-cluster: a member of a cluster needs a fixed peer port, since the others must"
+              + " know it before it starts; only a member that starts alone may have port 0");
+    }
+  }
+
+  /** Returns these settings with other values for some flags. */
+  public EmbeddedSettings with(Map<String, String> replaced) {
+    Map<String, String> all = new LinkedHashMap<>(flags);
+    all.putAll(replaced);
+    return new EmbeddedSettings(all, engines);
+  }
+
+  public NodeConfig config() {
+    return config;
+  }
+
+  /** Whether a data directory was given; if not, that of {@link #config} must not be used. */
+  public boolean hasDataDir() {
+    return settings.isSet("data-dir");
+  }
+
+  /**
+   * Returns the value of a flag, or its default.
+   *
+   * @throws ConfigException if there is no such flag
+   */
+  public String value(String flag) {
+    checkName(flag);
+    return settings.get(flag).value();
+  }
+
+  /** Lines for the log about settings that have no effect. */
+  public List<String> notes() {
+    List<String> notes = new ArrayList<>(settings.notes());
+    LOG_FLAGS.stream()
+        .filter(settings::isSet)
+        .forEach(flag -> notes.add(flag + " has no effect: the program configures its own log"));
+    return notes;
+  }
+}

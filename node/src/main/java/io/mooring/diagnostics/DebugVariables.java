@@ -1,0 +1,67 @@
+package io.mooring.diagnostics;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.MemberLinks;
+import io.mooring.raft.RaftStatus;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+
+/**
+ * The content of etcd's page {@code /debug/vars}: the state of Raft and the size of the heap, for a
+ * look into a running member. The fields have the names of etcd and of Go, as far as they mean
+ * something here. Any thread.
+ */
+public final class DebugVariables {
+
+  private final long memberId;
+  private final Consensus consensus;
+  private final MemberLinks links;
+
+  /** Creates the variables of a member. */
+  public DebugVariables(long memberId, Consensus consensus, MemberLinks links) {
+    this.memberId = memberId;
+    this.consensus = consensus;
+    this.links = links;
+  }
+
+  /** Returns the present values. */
+  public JsonObject read() {
+    Runtime runtime = Runtime.getRuntime();
+    long used = runtime.totalMemory() - runtime.freeMemory();
+    return new JsonObject()
+        // Arguments may tell more than every reader of this page should know.
+        .put("cmdline", new JsonArray().add("mooring"))
+        .put(
+            "memstats",
+            new JsonObject()
+                .put("Alloc", used)
+                .put("HeapAlloc", used)
+                .put("HeapSys", runtime.totalMemory()))
+        .put("raft.status", raftStatus());
+  }
+
+  private JsonObject raftStatus() {
+    RaftStatus status = consensus.status();
+    boolean leads = status.leaderId() == memberId;
+    return new JsonObject()
+        .put("id", Long.toHexString(memberId))
+        .put("term", status.term())
+        .put("commit", status.commitIndex())
+        .put("lead", Long.toHexString(status.leaderId()))
+        .put("raftState", leads ? "StateLeader" : "StateFollower")
+        .put("applied", status.appliedIndex())
+        .put("progress", leads ? progress() : new JsonObject());
+  }
+
+  private JsonObject progress() {
+    JsonObject progress = new JsonObject();
+    for (Member member : consensus.view().members().list()) {
+      if (member.getID() != memberId) {
+        long match = links.matchIndex(member.getID());
+        progress.put(Long.toHexString(member.getID()), new JsonObject().put("match", match));
+      }
+    }
+    return progress;
+  }
+}

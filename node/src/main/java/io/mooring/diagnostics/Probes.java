@@ -1,0 +1,162 @@
+package io.mooring.diagnostics;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.mvcc.RangeQuery;
+import io.mooring.raft.Consensus;
+import io.mooring.read.RangeReader;
+import io.mooring.service.call.CallContext;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Checks the health of this member for {@code /health}, {@code /livez} and {@code /readyz}: whether
+ * it can answer reads, and whether an alarm reports a problem with its data. Needs no
+ * authentication. One for each client loop.
+ */
+public final class Probes {
+
+  /** Why a member is not ready while it starts or stops. Only the metrics URLs can report this. */
+  public static final String NOT_LISTENING = "the client URLs do not accept connections";
+
+  private static final ByteString HEALTH_KEY = ByteString.copyFromUtf8("health");
+  private static final RangeQuery TEST_READ =
+      RangeQuery.of(RangeRequest.newBuilder().setKey(HEALTH_KEY).setCountOnly(true).build());
+
+  private final Loop loop;
+  private final long memberId;
+  private final Consensus consensus;
+  private final RangeReader reader;
+  private final ServiceStats stats;
+  private final BooleanSupplier listening;
+
+  /**
+   * Creates the probes of a loop.
+   *
+   * @param listening whether the client URLs accept connections; must not block
+   */
+  public Probes(
+      Loop loop,
+      long memberId,
+      Consensus consensus,
+      RangeReader reader,
+      ServiceStats stats,
+      BooleanSupplier listening) {
+    this.loop = loop;
+    this.memberId = memberId;
+    this.consensus = consensus;
+    this.reader = reader;
+    this.stats = stats;
+    this.listening = listening;
+  }
+
+  /** The single checks of {@code /livez} and {@code /readyz}. */
+  public enum Check {
+    DATA_CORRUPTION("data_corruption"),
+    SERIALIZABLE_READ("serializable_read"),
+    LINEARIZABLE_READ("linearizable_read"),
+    NON_LEARNER("non_learner");
+
+    private final String label;
+
+    Check(String label) {
+      this.label = label;
+    }
+
+    /** The name in URLs and metrics. */
+    public String label() {
+      return label;
+    }
+  }
+
+  /** The checks of {@code /livez}. */
+  public static final List<Check> LIVE = List.of(Check.SERIALIZABLE_READ);
+
+  /** The checks of {@code /readyz}. */
+  public static final List<Check> READY = List.of(Check.values());
+
+  /**
+   * Runs a check.
+   *
+   * @return why it fails, or an empty text when it passes; completes on the loop, never fails
+   */
+  public Future<String> run(Check check) {
+    return switch (check) {
+      case DATA_CORRUPTION ->
+          Future.succeededFuture(
+              consensus.view().alarms().corrupt() ? "alarm activated: CORRUPT" : "");
+      case SERIALIZABLE_READ -> testRead(true);
+      case LINEARIZABLE_READ -> testRead(false);
+      case NON_LEARNER ->
+          Future.succeededFuture(
+              consensus.view().members().isLearner(memberId) ? "not supported for learner" : "");
+    };
+  }
+
+  /** Whether the client URLs accept connections, without which the member is not ready. */
+  public boolean listening() {
+    return listening.getAsBoolean();
+  }
+
+  /** Counts the result of a check of {@code /readyz}, or else of {@code /livez}. */
+  public void record(boolean readiness, Check check, boolean passed) {
+    stats.probed(readiness, check, passed);
+  }
+
+  /**
+   * Runs the check of {@code /health}.
+   *
+   * @param excludedAlarms names of alarms to ignore
+   * @param serializable whether a member without a leader counts as healthy. That is a probe of
+   *     liveness, so a member that is starting or stopping passes it, too
+   * @return what is wrong, or an empty text when the member is healthy
+   */
+  public Future<String> health(Set<String> excludedAlarms, boolean serializable) {
+    return findFault(excludedAlarms, serializable)
+        .onSuccess(
+            reason ->
+                (reason.isEmpty() ? stats.healthSuccesses : stats.healthFailures).increment());
+  }
+
+  private Future<String> findFault(Set<String> excludedAlarms, boolean serializable) {
+    for (AlarmMember alarm : consensus.view().alarms().list(AlarmType.NONE)) {
+      String name =
+          alarm.getAlarm() == AlarmType.UNRECOGNIZED ? "UNKNOWN" : alarm.getAlarm().name();
+      if (!excludedAlarms.contains(name)) {
+        return Future.succeededFuture("ALARM " + name);
+      }
+    }
+    if (!serializable && consensus.status().leaderId() == 0) {
+      return Future.succeededFuture("RAFT NO LEADER");
+    }
+    return testRead(serializable)
+        .map(
+            fault -> {
+              if (!fault.isEmpty()) {
+                return "RANGE ERROR:" + fault;
+              }
+              return serializable || listening() ? "" : NOT_LISTENING;
+            });
+  }
+
+  /** Reads a key. Without a leader this ends with the server's own timeout and its text. */
+  private Future<String> testRead(boolean serializable) {
+    Future<View> view =
+        serializable
+            ? Future.succeededFuture(consensus.view())
+            : consensus.linearizable(loop, CallContext.NO_DEADLINE);
+    return view.compose(fresh -> reader.read(TEST_READ, 0, fresh, CallContext.NO_DEADLINE))
+        .map(
+            reply -> {
+              reply.close();
+              return "";
+            })
+        .recover(cause -> Future.succeededFuture(String.valueOf(cause.getMessage())));
+  }
+}

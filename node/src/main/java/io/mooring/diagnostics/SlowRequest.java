@@ -1,0 +1,52 @@
+package io.mooring.diagnostics;
+
+import io.mooring.raft.WriteTimes;
+
+/**
+ * A request that took long, as the log and the console show it.
+ *
+ * @param kind such as {@code PUT} or {@code RANGE}
+ * @param subject its keys, escaped and shortened; may be empty
+ * @param bytes size of a write, or of the reply to a read
+ * @param stages the time of each stage, in words
+ * @param ending {@code answered}, or why it was refused or has failed
+ */
+public record SlowRequest(
+    String kind,
+    String subject,
+    long bytes,
+    long tookNs,
+    Cause cause,
+    String stages,
+    String ending) {
+
+  /** The stage that took the most time. */
+  public enum Cause {
+    /** A write waited for a leader or for earlier writes. */
+    QUEUE,
+    /** This member's log was written slowly. */
+    DISK,
+    /** The other members, or the network to them, were slow or absent. */
+    QUORUM,
+    /** The write was committed, and waited to be applied. */
+    APPLY,
+    /** A read waited until this member's state was confirmed to be current. */
+    READ_INDEX,
+    /** Reading the keys took long. */
+    READING;
+
+    /** Returns the cause of a slow write. */
+    public static Cause ofWrite(long tookNs, WriteTimes times) {
+      long waitedNs = times.waitedNs() < 0 ? tookNs : times.waitedNs();
+      long agreedNs = times.agreedNs() < 0 ? tookNs - waitedNs : times.agreedNs();
+      long appliedNs = tookNs - waitedNs - agreedNs;
+      if (waitedNs >= agreedNs && waitedNs >= appliedNs) {
+        return QUEUE;
+      }
+      if (appliedNs > agreedNs) {
+        return APPLY;
+      }
+      return 2 * times.loggedNs() > agreedNs ? DISK : QUORUM;
+    }
+  }
+}

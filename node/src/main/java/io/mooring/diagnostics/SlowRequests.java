@@ -1,0 +1,157 @@
+package io.mooring.diagnostics;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.machine.Outcome;
+import io.mooring.raft.WriteTimes;
+import io.mooring.read.ReplyBuffer;
+import io.vertx.core.AsyncResult;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs each request that took long, and what made it slow. A fast request costs a comparison. The
+ * log keeps a limited number of these lines. Any thread.
+ */
+public final class SlowRequests {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SlowRequests.class);
+
+  /** Longer keys are cut off in the log. */
+  private static final int MAX_KEY_BYTES = 128;
+
+  private final long requestNs;
+  private final long readNs;
+  private final Consumer<SlowRequest> listener;
+
+  /**
+   * Creates the log with its thresholds.
+   *
+   * @param requestNs a request that takes longer is slow
+   * @param readNs a request that takes longer to read, once it may begin, is slow too
+   */
+  public SlowRequests(long requestNs, long readNs) {
+    this(requestNs, readNs, request -> {});
+  }
+
+  /**
+   * Creates the log with its thresholds.
+   *
+   * @param listener gets each slow request, on the request's loop
+   */
+  public SlowRequests(long requestNs, long readNs, Consumer<SlowRequest> listener) {
+    this.listener = listener;
+    this.requestNs = requestNs;
+    this.readNs = readNs;
+  }
+
+  /** Logs a write if it was slow. */
+  public void write(Command command, long tookNs, WriteTimes times, AsyncResult<Outcome> result) {
+    if (tookNs > requestNs) {
+      WireError refusal = result.succeeded() ? result.result().refusal() : null;
+      SlowRequest slow =
+          new SlowRequest(
+              command.getBodyCase().toString(),
+              keyOf(command),
+              command.getSerializedSize(),
+              tookNs,
+              SlowRequest.Cause.ofWrite(tookNs, times),
+              times.describe(tookNs),
+              refusal == null ? ending(result) : "refused: " + refusal.text());
+      report(slow);
+    }
+  }
+
+  /**
+   * Logs a range if it was slow.
+   *
+   * @param tookNs the time of the whole request
+   * @param readingNs the part of it after a current view was there
+   */
+  public void range(
+      RangeRequest request, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+    if (isSlow(tookNs, readingNs)) {
+      read("RANGE", keys(request.getKey(), request.getRangeEnd()), tookNs, readingNs, reply);
+    }
+  }
+
+  /** Logs a transaction that only reads if it was slow. The times are those of a range. */
+  public void txn(TxnRequest request, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+    if (isSlow(tookNs, readingNs)) {
+      read("read-only TXN", operations(request), tookNs, readingNs, reply);
+    }
+  }
+
+  private boolean isSlow(long tookNs, long readingNs) {
+    return tookNs > requestNs || readingNs > readNs;
+  }
+
+  private void read(
+      String kind, String what, long tookNs, long readingNs, AsyncResult<ReplyBuffer> reply) {
+    long waitingNs = tookNs - readingNs;
+    report(
+        new SlowRequest(
+            kind,
+            what,
+            reply.succeeded() ? reply.result().size() : 0,
+            tookNs,
+            waitingNs > readingNs ? SlowRequest.Cause.READ_INDEX : SlowRequest.Cause.READING,
+            ms(waitingNs) + " ms waiting for a current view, " + ms(readingNs) + " ms reading",
+            ending(reply)));
+  }
+
+  private void report(SlowRequest slow) {
+    LOG.warn(
+        "slow {} took {} ms: {}; {} bytes{}, {}",
+        slow.kind(),
+        ms(slow.tookNs()),
+        slow.stages(),
+        slow.bytes(),
+        slow.subject().isEmpty() ? "" : ", " + slow.subject(),
+        slow.ending());
+    listener.accept(slow);
+  }
+
+  private static String ending(AsyncResult<?> result) {
+    return result.succeeded() ? "answered" : "failed: " + result.cause().getMessage();
+  }
+
+  private static String keyOf(Command command) {
+    return switch (command.getBodyCase()) {
+      case PUT -> keys(command.getPut().getKey(), ByteString.EMPTY);
+      case DELETE_RANGE ->
+          keys(command.getDeleteRange().getKey(), command.getDeleteRange().getRangeEnd());
+      case TXN -> operations(command.getTxn());
+      default -> "";
+    };
+  }
+
+  private static String operations(TxnRequest txn) {
+    String size = (txn.getSuccessCount() + txn.getFailureCount()) + " operations";
+    return txn.getCompareCount() == 0
+        ? size
+        : size + ", " + keys(txn.getCompare(0).getKey(), ByteString.EMPTY);
+  }
+
+  private static String keys(ByteString key, ByteString rangeEnd) {
+    return rangeEnd.isEmpty()
+        ? "key " + text(key)
+        : "keys from " + text(key) + " to " + text(rangeEnd);
+  }
+
+  private static String text(ByteString key) {
+    return key.size() <= MAX_KEY_BYTES
+        ? '"' + TextFormat.escapeBytes(key) + '"'
+        : '"' + TextFormat.escapeBytes(key.substring(0, MAX_KEY_BYTES)) + "\"...";
+  }
+
+  private static long ms(long ns) {
+    return TimeUnit.NANOSECONDS.toMillis(ns);
+  }
+}

@@ -1,0 +1,131 @@
+package io.mooring.member.control;
+
+import io.mooring.admission.DiskSpace;
+import io.mooring.base.Check;
+import io.mooring.log.FileStore;
+import io.mooring.member.Hooks;
+import io.mooring.member.peers.ClusterNetwork;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The clock, the disk and the network that a {@link ControlledMember} believes to have. Any thread.
+ */
+final class Conditions implements Hooks {
+
+  private static final InheritableThreadLocal<@Nullable Object> TAG =
+      new InheritableThreadLocal<>();
+
+  /**
+   * Below the floors of {@link DiskSpace}, with space left for the deletes that are the way out.
+   */
+  private static final DiskSpace.Disk FULL = new DiskSpace.Disk(24L << 20, 1L << 30);
+
+  /** Beyond it, differences of nanoseconds would overflow. */
+  private static final Duration MAX_AHEAD = Duration.ofDays(100 * 365);
+
+  /** A delay of syncs. Its latch ends those in progress when another delay replaces it. */
+  private record Delay(long ns, CountDownLatch replaced) {}
+
+  private final Object tag;
+  private final AtomicLong aheadNs = new AtomicLong();
+  private final AtomicReference<Delay> delay =
+      new AtomicReference<>(new Delay(0, new CountDownLatch(1)));
+  private volatile boolean diskFull;
+  private volatile Set<Long> cut = Set.of();
+  private volatile @Nullable ClusterNetwork network;
+
+  Conditions(Object tag) {
+    this.tag = tag;
+  }
+
+  static @Nullable Object currentTag() {
+    return TAG.get();
+  }
+
+  @Override
+  public void threadBegins() {
+    TAG.set(tag);
+  }
+
+  void advance(Duration time) {
+    aheadNs.updateAndGet(
+        ns -> {
+          if (time.isNegative() || time.compareTo(MAX_AHEAD.minusNanos(ns)) > 0) {
+            throw new IllegalArgumentException(
+                "cannot advance by "
+                    + time
+                    + ": a clock goes forward, by at most 100 years in all");
+          }
+          return ns + time.toNanos();
+        });
+  }
+
+  @Override
+  public LongSupplier tokenClock(LongSupplier real, TimeUnit unit) {
+    return () -> real.getAsLong() + unit.convert(aheadNs.get(), TimeUnit.NANOSECONDS);
+  }
+
+  void delaySyncs(Duration each) {
+    if (each.isNegative()) {
+      throw new IllegalArgumentException("the delay of a sync must not be negative: " + each);
+    }
+    delay
+        .getAndSet(new Delay(TimeUnit.NANOSECONDS.convert(each), new CountDownLatch(1)))
+        .replaced
+        .countDown();
+  }
+
+  @Override
+  public FileStore logFiles(FileStore real) {
+    return new SlowFiles(real, this::awaitDelay);
+  }
+
+  private void awaitDelay() {
+    Delay current = Check.present(delay.get(), "no delay");
+    try {
+      current.replaced.await(current.ns, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  void fillDisk(boolean full) {
+    diskFull = full;
+  }
+
+  @Override
+  public DiskSpace.Disk disk(DiskSpace.Disk real) {
+    return diskFull ? FULL : real;
+  }
+
+  void cut(Set<Long> memberIds) {
+    cut = Set.copyOf(memberIds);
+    ClusterNetwork built = network;
+    if (built != null) {
+      built.cut(this::isCut);
+    }
+  }
+
+  @Override
+  public void networkBuilt(ClusterNetwork built) {
+    network = built;
+    built.cut(this::isCut);
+  }
+
+  private boolean isCut(long memberId) {
+    return cut.contains(memberId);
+  }
+
+  /** Lets go of a member that is stopping. */
+  void release() {
+    network = null;
+    delaySyncs(Duration.ZERO);
+  }
+}

@@ -1,0 +1,168 @@
+package io.mooring.catalogue;
+
+import static io.mooring.catalogue.Keys.bytes;
+import static io.mooring.catalogue.Keys.changes;
+import static io.mooring.catalogue.Keys.instances;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.base.Limits;
+import io.mooring.client.internal.ControlValue;
+import io.mooring.machine.mvcc.KeyRange;
+import java.lang.management.ManagementFactory;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class CatalogueIndexTest {
+
+  private static final String DRAIN = "{'drain':true}";
+
+  @Test
+  void frameworksShareAServiceAndViewsNeverChange() {
+    Keys keys = new Keys().register("pay", "10.0.0.1:1").register("cart", "h:1");
+    CatalogueView first = keys.view();
+    CatalogueView second = keys.put("/microservices/pay/k", "{'endpoints':['http://k']}").view();
+
+    assertThat(instances(first)).containsExactly("cart h:1 UP", "pay 10.0.0.1:1 UP");
+    assertThat(second.service("cart")).isSameAs(first.service("cart"));
+    Service pay = second.service("pay");
+    assertThat(pay.tally().layouts()).containsExactly(Layout.MOORING, Layout.KRATOS);
+    assertThat(pay.upInstances()).extracting(Instance::port).containsExactly(80, 1);
+    assertThat(pay.upInstances(KeyRange.ofPrefix(ByteString.copyFromUtf8("/services/"))))
+        .extracting(Instance::ip)
+        .containsExactly(new byte[] {10, 0, 0, 1});
+
+    CatalogueView third = keys.delete("/services/cart/h:1").view();
+    assertThat(third.service("cart")).isNull();
+  }
+
+  @Test
+  void aValueThatBreaksTakesItsInstanceAwayUntilItIsRepaired() {
+    Keys keys = new Keys().register("pay", "h:1").put("/services/pay/h:1", "oops");
+    assertThat(keys.view().skipped().size()).isOne();
+    assertThat(keys.view().instanceCount()).isZero();
+
+    CatalogueView repaired = keys.register("pay", "h:1").register("pay", "h:1").view();
+    assertThat(repaired.skipped().size()).isZero();
+    assertThat(changes(repaired)).containsExactly("h:1 >UP", "h:1 UP>", "h:1 >UP");
+  }
+
+  @Test
+  void aControlKeyHoldsForItsIdUnderAnyPrefixAndForALaterInstance() {
+    Keys keys = new Keys(new Source(Layout.GO_ZERO, "/rpc/"));
+    keys.register("pay", "h:1").register("pay", "h:2").put("/rpc/pay/11", "h:1");
+    keys.put(Control.keyOf("pay", "h:1"), DRAIN).put(Control.keyOf("pay", "h:2"), "{'weight':'7'}");
+    // go-zero has a new key with each lease.
+    keys.delete("/rpc/pay/11").put("/rpc/pay/12", "h:1");
+
+    assertThat(instances(keys.view()))
+        .containsExactly("pay h:1 DRAINED", "pay h:1 DRAINED", "pay h:2 UP");
+    assertThat(keys.view().service("pay").tally().with(Status.DRAINED)).isEqualTo(2);
+    assertThat(keys.view().service("pay").upInstances())
+        .extracting(Instance::weight)
+        .containsExactly(7);
+
+    keys.delete(Control.keyOf("pay", "h:1")).put(Control.keyOf("pay", "h:2"), "broken");
+    assertThat(keys.view().service("pay").upInstances())
+        .extracting(Instance::weight)
+        .containsExactly(100, 100, 100);
+  }
+
+  @Test
+  void aMoveToStandbyIsOneChange() {
+    Keys keys = new Keys().register("pay", "h:1");
+    keys.view();
+    String down = Keys.own("pay", "h:1", ",'status':'DOWN'");
+    keys.put("/mooring/registry/standby/pay/h:1", down);
+    keys.index.delete(bytes("/services/pay/h:1"), keys.revision);
+
+    assertThat(changes(keys.view())).containsExactly("h:1 >UP", "h:1 UP>DOWN");
+  }
+
+  @Test
+  void theHistoryKeepsTheLatestChanges() {
+    Keys keys = new Keys();
+    for (int i = 0; i < Limits.CATALOGUE_CHANGES / 2 + 1; i++) {
+      keys.put("/skydns/a/b", "{'host':'h'}").delete("/skydns/a/b");
+    }
+    History history = keys.view().history();
+
+    assertThat(history.start()).isEqualTo(2);
+    assertThat(history.completeAfter()).isEqualTo(3);
+    assertThat(history.get(history.firstAfter(100)).revision()).isEqualTo(101);
+    assertThat(history.firstAfter(keys.revision)).isEqualTo(history.end());
+  }
+
+  @Test
+  void beyondItsMemoryItIsIncompleteAndStillObeysDrains() {
+    Keys keys = new Keys(64 << 10);
+    for (int i = 0; i < 500; i++) {
+      keys.put("/services/junk/" + i, "?");
+    }
+    assertThat(keys.view().incomplete()).isFalse();
+    for (int i = 0; i < 500; i++) {
+      keys.register("pay", "h:" + i);
+    }
+    CatalogueView full = keys.put(Control.keyOf("pay", "h:0"), DRAIN).view();
+
+    assertThat(full.incomplete()).isTrue();
+    assertThat(full.bytes()).isLessThanOrEqualTo(64 << 10);
+    assertThat(instances(full)).hasSizeBetween(100, 300).contains("pay h:0 DRAINED");
+
+    for (int i = 0; i < 500; i++) {
+      keys.delete("/services/junk/" + i).delete("/services/pay/h:" + i);
+    }
+    assertThat(keys.delete(Control.keyOf("pay", "h:0")).view().bytes())
+        .as("only the history is left")
+        .isLessThanOrEqualTo(4 << 10);
+  }
+
+  @Test
+  void metadataAreMatchedExactly() {
+    String value = "é".repeat(200);
+    Keys keys =
+        new Keys()
+            .put("/services/a/b", "{'Addr':'h:1','Metadata':{'a':'k','k':'" + value + "','z':''}}");
+    Instance instance = keys.view().service("a").upInstances().get(0);
+
+    assertThat(instance.metadata()).isEqualTo(Map.of("a", "k", "k", value, "z", ""));
+    assertThat(instance.hasMetadata(bytes("k"), bytes(value))).isTrue();
+    assertThat(instance.hasMetadata(bytes("z"), bytes(""))).isTrue();
+    assertThat(instance.hasMetadata(bytes("k"), bytes("é"))).isFalse();
+    assertThat(instance.hasMetadata(bytes("y"), bytes(""))).isFalse();
+  }
+
+  @Test
+  void editingAControlKeyKeepsItsWeight() {
+    String drained = ControlValue.drained("{\"weight\":10}", "ana", "disk", "now");
+    assertThat(ControlValue.undrained(drained)).isEqualTo("{\"weight\":10}");
+    assertThat(ControlValue.undrained(ControlValue.drained("junk", "", "", ""))).isEmpty();
+    assertThat(ControlValue.undrained("junk")).isEqualTo("junk");
+  }
+
+  @Test
+  @Tag("long")
+  void anInstanceTakesAtMost500BytesAndTheEstimateIsNoLower() {
+    new Keys().register("warm", "h:1").view();
+    long before = usedHeap();
+    Keys keys = new Keys();
+    for (int i = 0; i < 100_000; i++) {
+      String address = "10.%d.%d.%d:8080".formatted(i >> 16, (i >> 8) & 255, i & 255);
+      keys.register("service-" + i % 1_000, address);
+    }
+    CatalogueView view = keys.view();
+    long used = usedHeap() - before;
+
+    System.out.printf(
+        "%d bytes an instance, estimated %d%n", used / 100_000, view.bytes() / 100_000);
+    assertThat(keys.view().instanceCount()).isEqualTo(100_000);
+    assertThat(used).isLessThanOrEqualTo(500L * 100_000).isLessThanOrEqualTo(view.bytes());
+  }
+
+  private static long usedHeap() {
+    System.gc();
+    System.gc();
+    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+  }
+}

@@ -1,0 +1,231 @@
+package io.mooring.catalogue;
+
+import static io.mooring.catalogue.Keys.changes;
+import static io.mooring.catalogue.Keys.instances;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.apply.ApplyFixture;
+import io.mooring.apply.EventBatch;
+import io.mooring.eventloop.ThreadLoop;
+import io.mooring.machine.View;
+import io.mooring.machine.mvcc.KeyRange;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The catalogue on a real apply driver and engine, above all where events are missing. */
+class CatalogueTest {
+
+  @TempDir Path directory;
+
+  private final ThreadLoop caller = new ThreadLoop("caller", (where, cause) -> {});
+  private ApplyFixture store;
+  private Catalogue catalogue;
+
+  @BeforeEach
+  void open() throws Exception {
+    store = new ApplyFixture(Files.createDirectory(directory.resolve("member")));
+  }
+
+  @AfterEach
+  void close() {
+    catalogue.close();
+    caller.close();
+    store.engine.close();
+    assertThat(store.fatals).isEmpty();
+  }
+
+  private void start(long maxBytes, Supplier<View> views) {
+    catalogue =
+        new Catalogue(
+            new Catalogue.Settings(Source.DEFAULTS, maxBytes), views, () -> 0, "catalogue");
+    catalogue.start(store.driver::addEventSink);
+  }
+
+  private void start(long maxBytes) throws Exception {
+    start(maxBytes, store.driver::view);
+    current();
+  }
+
+  private CatalogueView current() throws Exception {
+    return catalogue
+        .current(caller)
+        .toCompletionStage()
+        .toCompletableFuture()
+        .get(30, TimeUnit.SECONDS);
+  }
+
+  private static void put(ApplyFixture into, String key, String value) {
+    PutRequest.Builder put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFromUtf8(value));
+    into.add(Command.newBuilder().setPut(put).build());
+  }
+
+  private static void register(ApplyFixture into, String id) {
+    put(into, "/services/pay/" + id, Keys.own("pay", "h:1", ""));
+  }
+
+  private static void delete(ApplyFixture from, String prefix) {
+    KeyRange keys = KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
+    DeleteRangeRequest.Builder delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(ByteString.copyFrom(keys.from()))
+            .setRangeEnd(ByteString.copyFrom(keys.to()));
+    from.add(Command.newBuilder().setDeleteRange(delete).build());
+  }
+
+  @Test
+  void itReadsWhatIsThereAndThenFollows() throws Exception {
+    register(store, "a");
+    store.run();
+    start(1 << 20);
+    assertThat(instances(catalogue.view())).containsExactly("pay a UP");
+
+    register(store, "b");
+    delete(store, "/services/pay/a");
+    store.run();
+
+    assertThat(changes(current())).containsExactly("b >UP", "a UP>");
+    assertThat(catalogue.view().revision()).isEqualTo(4);
+    assertThat(catalogue.reloads()).isOne();
+  }
+
+  @Test
+  void writesElsewhereWakeNobody() throws Exception {
+    start(1 << 20);
+    AtomicInteger published = new AtomicInteger();
+    catalogue.addListener(published::incrementAndGet);
+
+    put(store, "/servicesX", "v");
+    put(store, "/", "v");
+    store.run();
+    current();
+
+    assertThat(published).hasValue(0);
+  }
+
+  @Test
+  void anInstalledSnapshotIsReadAndOnlyItsDifferencesAreChanges() throws Exception {
+    ApplyFixture leader = new ApplyFixture(Files.createDirectory(directory.resolve("leader")));
+    start(1 << 20);
+    for (ApplyFixture member : List.of(store, leader)) {
+      register(member, "stays");
+      register(member, "leaves");
+      put(member, "/services/pay/junk", "?");
+      put(member, Control.keyOf("pay", "stays"), "{\"drain\":true}");
+      member.run();
+    }
+    long known = current().history().end();
+    delete(leader, "/services/pay/leaves");
+    delete(leader, "/services/pay/junk");
+    delete(leader, Control.PREFIX);
+    register(leader, "arrives");
+    leader.run();
+
+    store.driver.replaceEngine(store.scheduler.loop("raft"), leader.engine);
+    store.scheduler.runReady();
+    CatalogueView view = current();
+    leader.engine.close();
+
+    assertThat(instances(view)).containsExactly("pay arrives UP", "pay stays UP");
+    assertThat(view.skipped().size() + view.controls().size()).isZero();
+    assertThat(changes(view).stream().skip(known))
+        .containsExactly("leaves UP>", "stays DRAINED>UP", "arrives >UP");
+    assertThat(view.history().completeAfter()).isEqualTo(leader.driver.view().revision());
+  }
+
+  @Test
+  void writesAndACompactionBetweenTheSlicesOfAReloadAreNotLost() throws Exception {
+    for (int i = 1_000; i < 2_500; i++) {
+      register(store, "i" + i);
+    }
+    store.run();
+    CompletableFuture<Void> between = new CompletableFuture<>();
+    CompletableFuture<Void> written = new CompletableFuture<>();
+    AtomicInteger reads = new AtomicInteger();
+    // The first call is for the revision, and the second for the first slice of /services/.
+    start(
+        16 << 20,
+        () -> {
+          if (reads.incrementAndGet() == 3) {
+            between.complete(null);
+            written.join();
+          }
+          return store.driver.view();
+        });
+    between.get(30, TimeUnit.SECONDS);
+    delete(store, "/services/pay/i100"); // read already
+    delete(store, "/services/pay/i249"); // not read yet
+    register(store, "a");
+    store.add(
+        Command.newBuilder()
+            .setCompaction(CompactionRequest.newBuilder().setRevision(1_504))
+            .build());
+    store.run();
+    written.complete(null);
+
+    assertThat(store.driver.view().compactRevision()).isEqualTo(1_504);
+    assertThat(instances(current()))
+        .hasSize(1_481)
+        .contains("pay a UP", "pay i1999 UP", "pay i2000 UP")
+        .doesNotContain("pay i1000 UP", "pay i2499 UP");
+  }
+
+  @Test
+  void aFullQueueLosesNothing() throws Exception {
+    start(64 << 10);
+    put(store, "/services/pay/large", "{\"Addr\":\"h:1\"}" + " ".repeat(20_000));
+    register(store, "small");
+    store.run();
+
+    assertThat(instances(current())).containsExactly("pay large UP", "pay small UP");
+    assertThat(catalogue.reloads()).isEqualTo(2);
+  }
+
+  @Test
+  void aLargeDeleteIsReadOnlyIfItMayHaveFollowedKeys() throws Exception {
+    start(1 << 20);
+    View view = store.driver.view();
+    for (String prefix : List.of("/registry/", "/s")) {
+      KeyRange unlisted = KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
+      catalogue.offer(new EventBatch(view.revision() - 1, view, List.of(), unlisted));
+      current();
+    }
+    assertThat(catalogue.reloads()).isEqualTo(2);
+  }
+
+  @Test
+  @Tag("long")
+  void itBecomesCompleteAgainWhenThereIsMemory() throws Exception {
+    start(64 << 10);
+    for (int i = 0; i < 500; i++) {
+      register(store, "a" + i);
+    }
+    register(store, "b");
+    store.run();
+    assertThat(current().incomplete()).isTrue();
+
+    delete(store, "/services/pay/a");
+    store.run();
+
+    await().until(() -> !catalogue.view().incomplete());
+    assertThat(instances(catalogue.view())).containsExactly("pay b UP");
+  }
+}

@@ -1,0 +1,65 @@
+package io.mooring.sim;
+
+import com.google.protobuf.ByteString;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+
+/**
+ * The keys that the clients of the workload use. When a list is full, its next generation replaces
+ * it.
+ *
+ * <pre>
+ *   r/2            a register
+ *   l/1/7          generation 7 of list 1
+ *   l/1/7/c3-91    an element of that list; its value is the last part of the key, c3-91
+ *   t/1            written in the same transaction as each element of list 1
+ * </pre>
+ */
+public final class KeySpace {
+
+  private static final int REGISTERS = 5;
+  private static final int LISTS = 3;
+
+  /** The limit keeps lists short, because each read of a list returns all its elements. */
+  private static final int LIST_LIMIT = 40;
+
+  private final AtomicIntegerArray appended = new AtomicIntegerArray(LISTS);
+
+  public String register(Random random) {
+    return "r/" + random.nextInt(REGISTERS);
+  }
+
+  public int list(Random random) {
+    return random.nextInt(LISTS);
+  }
+
+  /** Returns the current generation of a list, for reads. */
+  public String generation(int list) {
+    return "l/" + list + "/" + appended.get(list) / LIST_LIMIT;
+  }
+
+  /** Returns the generation for the next append. */
+  public String append(int list) {
+    return "l/" + list + "/" + appended.getAndIncrement(list) / LIST_LIMIT;
+  }
+
+  public static String twin(int list) {
+    return "t/" + list;
+  }
+
+  public static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /**
+   * Returns the end of the range of all keys with a prefix. For the empty prefix, this is the end
+   * of all keys.
+   */
+  public static ByteString endOf(String prefix) {
+    if (prefix.isEmpty()) {
+      return ByteString.copyFrom(new byte[1]);
+    }
+    int last = prefix.length() - 1;
+    return bytes(prefix.substring(0, last) + (char) (prefix.charAt(last) + 1));
+  }
+}
