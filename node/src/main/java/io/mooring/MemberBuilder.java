@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the settings of a {@link MooringMember}. {@link #set} takes every flag of the server by
+ * Collects the settings of a {@link MooringMember}. {@link #flag} takes every flag of the server by
  * its name; the other methods stand for the common ones, and name them. Of two values for a flag
  * the last counts; those of {@code engine-option} add up. Values are checked together, by {@link
  * #build} or a start.
@@ -42,7 +42,21 @@ public final class MemberBuilder {
   /**
    * Sets any setting of the server. Those of its log output have no effect.
    *
-   * @param flag the name of a flag without dashes, such as {@code quota-backend-bytes}
+   * @param name as on the command line, with or without the leading dashes, such as {@code
+   *     quota-backend-bytes}
+   * @param value as on the command line
+   * @return this builder
+   * @throws IllegalArgumentException if there is no such flag; the message names the most similar
+   *     one
+   */
+  public MemberBuilder flag(String name, String value) {
+    return set(Objects.requireNonNull(name, "name").replaceFirst("^--?", ""), value);
+  }
+
+  /**
+   * Another name for {@link #flag}.
+   *
+   * @param flag the name of a flag without dashes
    * @param value as on the command line
    * @return this builder
    * @throws IllegalArgumentException if there is no such flag; the message names the most similar

@@ -25,6 +25,7 @@ class MemberBuilderTest {
   @Test
   void badSettingsAreRefusedByName() {
     assertRefused(b -> b.set("max-txn-op", "1"), "did you mean max-txn-ops");
+    assertRefused(b -> b.flag("max-txn-op", "1"), "did you mean max-txn-ops");
     assertRefused(b -> b.set("max-txn-ops", "many"), "max-txn-ops: \"many\"");
     assertRefused(b -> b.flags("--nmae=a"), "unknown flag");
     assertRefused(b -> b.flags("--help"), "no settings of a member");

@@ -68,7 +68,8 @@ class MooringMemberTest {
 
   @Test
   void aMemberWithoutSettingsServesOnFreePortsAndLeavesNothing() throws Exception {
-    MooringMember member = small("bare").set("listen-metrics-urls", "http://127.0.0.1:0").start();
+    MooringMember member =
+        small("bare").flag("--listen-metrics-urls", "http://127.0.0.1:0").start();
     Path data = Path.of(member.setting("data-dir"));
     URI metrics = URI.create(member.setting("listen-metrics-urls"));
     try (member;
