@@ -20,6 +20,7 @@ enum EngineKind {
   ROCKSDB(ValueLayout.separateFrom(8, 0));
 
   /** The limits of both ordered engines; so small that they merge and wait all the time. */
+  @SuppressWarnings("deprecation") // no factory has limits this small
   static final OrderedProfile PROFILE =
       new OrderedProfile(20, 8 << 10, 300, 64 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
 

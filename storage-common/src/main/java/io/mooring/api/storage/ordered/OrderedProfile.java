@@ -3,7 +3,7 @@ package io.mooring.api.storage.ordered;
 import io.mooring.api.storage.EngineOption;
 
 /**
- * Tuning of the engine for one kind of byte store.
+ * Tuning of the engine for one kind of byte store. Take one from {@link #lazy} or {@link #eager}.
  *
  * @param overlayRows number of newest rows that may wait on the heap until they are merged in key
  *     order; 0 for a store that handles random writes well, where every row is merged with its
@@ -55,6 +55,15 @@ public record OrderedProfile(
 
   /** Counting two half parts, at the ends of a range, takes about 0.2 ms. */
   private static final int PART_KEYS = 512;
+
+  /**
+   * Sets every component.
+   *
+   * @deprecated Use {@link #lazy} or {@link #eager}. The components follow the engine's internals,
+   *     and only those two methods choose values that suit each release.
+   */
+  @Deprecated(since = "0.2.0")
+  public OrderedProfile {}
 
   /**
    * For a store that writes neighbouring keys more cheaply than scattered ones, as LMDB and RocksDB

@@ -68,6 +68,7 @@ class OrderedRecoveryTest {
 
   /** Only rising keys: a pass that follows them would never end. */
   @Test
+  @SuppressWarnings("deprecation") // no factory has limits this small
   void replayIsLimitedWhenKeysAreWrittenInOrder() {
     OrderedProfile profile =
         new OrderedProfile(100, 32 << 10, 30, 8 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
