@@ -1,7 +1,6 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Loop;
 import io.mooring.client.internal.Pager;
 import io.mooring.client.internal.Transport;
@@ -16,14 +15,19 @@ import java.util.Spliterators;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The blocking form of a {@link MooringClient}, whose methods describe the calls. It holds no
- * monitor while it waits, so it suits virtual threads. For a future of any other call there is
- * {@link #await}.
+ * monitor while it waits, so it suits virtual threads.
+ *
+ * <p>A call of a lock, an election, a hold or a registration takes that object as its first
+ * argument. A watch, a cache and a discovery are returned when they are ready. For the
+ * administrative calls of {@link Leases}, {@link Cluster} and {@link Auth} there is {@link #await}.
  *
  * <p>Every method throws {@link MooringException}, and {@link IllegalStateException} on an event
  * loop of Vert.x. An interrupt ends the wait and stays set: a read then fails with {@code
@@ -72,6 +76,11 @@ public final class BlockingClient {
     return execute(Get.key(key)).first();
   }
 
+  /** Reads a key. */
+  public Optional<KeyValue> get(Bytes key) {
+    return execute(Get.of(KeyRange.key(key))).first();
+  }
+
   /** Reads a key and decodes its value. */
   public <T> Optional<T> get(String key, Codec<T> codec) {
     return get(key).map(found -> found.value(codec));
@@ -82,19 +91,43 @@ public final class BlockingClient {
     return execute(Put.of(key, value));
   }
 
+  /** Writes a key. */
+  public PutResult put(Bytes key, Bytes value) {
+    return execute(Put.of(key, value));
+  }
+
+  /** Encodes a value and writes it. */
+  public <T> PutResult put(String key, T value, Codec<T> codec) {
+    return execute(Put.of(key, value, codec));
+  }
+
   /** Deletes a key. */
   public DeleteResult delete(String key) {
     return execute(Delete.key(key));
   }
 
+  /** Deletes a key. */
+  public DeleteResult delete(Bytes key) {
+    return execute(Delete.of(KeyRange.key(key)));
+  }
+
   /** Executes an operation. */
   public <R> R execute(Op<R> op) {
-    return run(op, op.call());
+    // Nothing but this thread depends on the future, so the event loop may complete it.
+    return run(op, () -> transport.callOnLoop(op.call()));
   }
 
   /** Executes an operation with a timeout of its own. */
   public <R> R execute(Op<R> op, Duration timeout) {
-    return run(op, op.call().timeout(timeout));
+    return run(op, () -> transport.callOnLoop(op.call().timeout(timeout)));
+  }
+
+  /**
+   * Executes an operation {@linkplain Hold#execute if the cluster still grants a hold}, and
+   * otherwise fails with {@code NOT_HELD}.
+   */
+  public <R> R execute(Hold hold, Op<R> op) {
+    return run(op, () -> hold.execute(op));
   }
 
   /** Executes an operation {@linkplain MooringClient#executeOnce(Op) exactly once}. */
@@ -104,8 +137,7 @@ public final class BlockingClient {
 
   /** Executes an operation exactly once, with a timeout of its own. */
   public <R> R executeOnce(Op<R> op, Duration timeout) {
-    Loop.checkMayBlock();
-    return outcome(op, client.executeOnce(op, timeout));
+    return run(op, () -> client.executeOnce(op, timeout));
   }
 
   /**
@@ -147,18 +179,58 @@ public final class BlockingClient {
         false);
   }
 
-  /** Reads the {@linkplain MooringClient#history versions of a key}, newest first. */
+  /** Reads the {@linkplain MooringClient#history(String, int) versions of a key}, newest first. */
+  public List<KeyValue> history(String key, int limit) {
+    return history(Bytes.of(key), limit);
+  }
+
+  /** Reads the {@linkplain MooringClient#history(String, int) versions of a key}, newest first. */
   public List<KeyValue> history(Bytes key, int limit) {
+    return request(() -> client.history(key, limit));
+  }
+
+  /** {@linkplain MooringClient#compact Discards the history} before a revision. */
+  public void compact(long revision) {
+    write(() -> client.compact(revision));
+  }
+
+  /**
+   * {@linkplain MooringClient#watch Starts a watch}, and waits until it is {@linkplain
+   * Watcher#ready ready}. If that fails, the watch is closed.
+   */
+  public Watcher watch(Watch watch, WatchListener listener) {
     Loop.checkMayBlock();
-    return awaitOrWithdraw(client.history(key, limit));
+    Watcher watcher = client.watch(watch, listener);
+    awaitOrClose(watcher.ready(), watcher::close);
+    return watcher;
+  }
+
+  /**
+   * {@linkplain MooringClient#cache Starts a cache}, and waits until it is {@linkplain
+   * PrefixCache#ready ready}. If that fails, the cache is closed.
+   */
+  public <T> PrefixCache<T> cache(String prefix, Codec<T> codec) {
+    Loop.checkMayBlock();
+    PrefixCache<T> cache = client.cache(prefix, codec);
+    awaitOrClose(cache.ready(), cache::close);
+    return cache;
+  }
+
+  /** Returns the {@linkplain MooringClient#session shared session}. */
+  public Session session() {
+    return request(client::session);
+  }
+
+  /** {@linkplain MooringClient#openSession Opens a session}. An interrupt leaves none open. */
+  public Session openSession(Duration ttl) {
+    return request(() -> client.openSession(ttl));
   }
 
   /**
    * {@linkplain DistributedLock#acquire Waits for a permit}. An interrupt withdraws the request.
    */
   public Hold acquire(DistributedLock lock) {
-    Loop.checkMayBlock();
-    return awaitOrWithdraw(lock.acquire());
+    return request(lock::acquire);
   }
 
   /**
@@ -166,35 +238,93 @@ public final class BlockingClient {
    * withdraws the request.
    */
   public Optional<Hold> tryAcquire(DistributedLock lock, Duration wait) {
-    Loop.checkMayBlock();
-    return awaitOrWithdraw(lock.tryAcquire(wait));
+    return request(() -> lock.tryAcquire(wait));
   }
 
-  /** {@linkplain Election#campaign Waits to lead}. An interrupt withdraws the candidate. */
+  /**
+   * {@linkplain Election#campaign Waits to lead}. An interrupt withdraws the candidate. To lead
+   * again after each loss, see {@link Election#whileLeading}.
+   */
   public Hold campaign(Election election, String value) {
-    Loop.checkMayBlock();
-    return awaitOrWithdraw(election.campaign(value));
+    return request(() -> election.campaign(value));
   }
 
-  private static <T> T awaitOrWithdraw(CompletableFuture<T> request) {
+  /** {@linkplain Election#proclaim Announces another value} without a new election. */
+  public PutResult proclaim(Election election, Hold leadership, String value) {
+    return write(() -> election.proclaim(leadership, value));
+  }
+
+  /** Reads the leader of an election; empty if there is no candidate. */
+  public Optional<KeyValue> leader(Election election) {
+    return request(election::leader);
+  }
+
+  /** {@linkplain Registry#register Publishes an instance}. An interrupt withdraws it. */
+  public Registration register(ServiceInstance instance) {
+    return request(() -> client.registry().register(instance));
+  }
+
+  /** {@linkplain Registration#update Replaces an instance}. An interrupt ends only the wait. */
+  public void update(Registration registration, ServiceInstance instance) {
+    write(() -> registration.update(instance));
+  }
+
+  /** {@linkplain Registration#setStatus Changes a status}. An interrupt ends only the wait. */
+  public void setStatus(Registration registration, ServiceInstance.Status status) {
+    write(() -> registration.setStatus(status));
+  }
+
+  /**
+   * {@linkplain Registry#discover(String) Starts to follow a service}, and waits for its
+   * {@linkplain Discovery#ready first list}. If that fails, the discovery is closed.
+   */
+  public Discovery discover(String name) {
+    return discover(name, instances -> {});
+  }
+
+  /**
+   * {@linkplain #discover(String) Follows a service} with {@linkplain Registry#discover(String,
+   * Consumer) a listener}.
+   */
+  public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
+    Loop.checkMayBlock();
+    Discovery discovery = client.registry().discover(name, listener);
+    awaitOrClose(discovery.ready(), discovery::close);
+    return discovery;
+  }
+
+  /** Reads the {@linkplain Registry#services names of all services}. */
+  public List<String> services() {
+    return request(client.registry()::services);
+  }
+
+  /** Reads the {@linkplain Registry#instances instances of a service}, of any status. */
+  public List<ServiceInstance> instances(String name) {
+    return request(() -> client.registry().instances(name));
+  }
+
+  private static <R> R run(Op<R> op, Supplier<CompletableFuture<R>> call) {
+    return op.isReadOnly() ? request(call) : write(call);
+  }
+
+  /** Makes a call that leaves nothing behind when it is cancelled. */
+  private static <T> T request(Supplier<CompletableFuture<T>> call) {
+    Loop.checkMayBlock();
+    CompletableFuture<T> future = call.get();
     try {
-      return await(request);
+      return await(future);
     } catch (MooringException e) {
-      // A hold that came together with the interrupt must reach someone who closes it.
-      if (request.cancel(false) || request.isCompletedExceptionally()) {
+      // A result that came together with the interrupt must reach someone who closes it.
+      if (future.cancel(false) || future.isCompletedExceptionally()) {
         throw e;
       }
-      return request.join();
+      return future.join();
     }
   }
 
-  private <R> R run(Op<R> op, Call<?, ?, R> call) {
+  private static <T> T write(Supplier<CompletableFuture<T>> call) {
     Loop.checkMayBlock();
-    // Nothing but this thread depends on the future, so the event loop may complete it.
-    return outcome(op, transport.callOnLoop(call));
-  }
-
-  private static <R> R outcome(Op<R> op, CompletableFuture<R> future) {
+    CompletableFuture<T> future = call.get();
     try {
       return await(future);
     } catch (MooringException e) {
@@ -202,10 +332,17 @@ public final class BlockingClient {
         throw e;
       }
       future.cancel(false);
-      throw op.isReadOnly()
-          ? e
-          : new MooringException(
-              Reason.OUTCOME_UNKNOWN, "interrupted; the write may or may not be applied", e);
+      throw new MooringException(
+          Reason.OUTCOME_UNKNOWN, "interrupted; the write may or may not be applied", e);
+    }
+  }
+
+  private static void awaitOrClose(CompletableFuture<?> ready, Runnable close) {
+    try {
+      await(ready);
+    } catch (RuntimeException e) {
+      close.run();
+      throw e;
     }
   }
 }

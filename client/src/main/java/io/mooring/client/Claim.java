@@ -97,8 +97,7 @@ final class Claim {
   private Steps.@Nullable Watching ownKey;
   private Steps.@Nullable Watching keysAhead;
 
-  private Claim(
-      MooringClient client, @Nullable Session given, String name, int permits, String value) {
+  Claim(MooringClient client, @Nullable Session given, String name, int permits, String value) {
     this.client = client;
     this.steps = new Steps(client.transport());
     this.given = given;
@@ -120,21 +119,18 @@ final class Claim {
     return text;
   }
 
-  /** Queues a claim that waits for as long as its session lasts. */
-  static CompletableFuture<Hold> await(
-      MooringClient client, @Nullable Session session, String name, int permits, String value) {
-    return new Claim(client, session, name, permits, value).start(Optional::orElseThrow);
+  /** Joins the queue, and waits for as long as the session lasts. */
+  CompletableFuture<Hold> await() {
+    return start(Optional::orElseThrow);
   }
 
-  /** Queues a claim that waits for a limited time. */
-  static CompletableFuture<Optional<Hold>> await(
-      MooringClient client, @Nullable Session session, String name, int permits, Duration wait) {
-    Claim claim = new Claim(client, session, name, permits, "");
+  /** Joins the queue, and waits for a limited time. */
+  CompletableFuture<Optional<Hold>> await(Duration wait) {
     long waitNs = TimeUnit.NANOSECONDS.convert(wait);
     long limitNs = Math.max(waitNs, client.transport().timeout().toNanos());
-    claim.steps.after(waitNs, claim.outcome, claim::waitRanOut);
-    claim.steps.after(limitNs, claim.outcome, claim::answerIsOverdue);
-    return claim.start(Function.identity());
+    steps.after(waitNs, outcome, this::waitRanOut);
+    steps.after(limitNs, outcome, this::answerIsOverdue);
+    return start(Function.identity());
   }
 
   boolean isHeld() {
@@ -144,6 +140,17 @@ final class Claim {
 
   CompletableFuture<Void> ended() {
     return client.transport().publish(ended);
+  }
+
+  /** Whether it was given a session that has ended, on which no further claim can succeed. */
+  boolean isOnEndedSession() {
+    return given != null && given.state().isFinal();
+  }
+
+  /** Tells the owner that the hold has ended, but keeps the key until {@link #release}. */
+  void endHold() {
+    released = true;
+    ended.complete(null);
   }
 
   CompletableFuture<Void> release() {

@@ -155,13 +155,28 @@ public final class Compare {
     }
 
     /** Holds if the key exists with another value. */
+    public Compare isNotEqualTo(String value) {
+      return isNotEqualTo(Bytes.of(value));
+    }
+
+    /** Holds if the key exists with another value. */
     public Compare isNotEqualTo(Bytes value) {
       return compare(CompareResult.NOT_EQUAL, value);
+    }
+
+    /** Holds if the value sorts before this text, by its bytes in UTF-8. */
+    public Compare isLessThan(String value) {
+      return isLessThan(Bytes.of(value));
     }
 
     /** Holds if the value sorts before these bytes. */
     public Compare isLessThan(Bytes value) {
       return compare(CompareResult.LESS, value);
+    }
+
+    /** Holds if the value sorts after this text, by its bytes in UTF-8. */
+    public Compare isGreaterThan(String value) {
+      return isGreaterThan(Bytes.of(value));
     }
 
     /** Holds if the value sorts after these bytes. */

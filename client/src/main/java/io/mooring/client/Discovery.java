@@ -20,12 +20,12 @@ public final class Discovery implements AutoCloseable {
   private final MooringClient client;
   private final String name;
   private final Consumer<List<ServiceInstance>> listener;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** Guards the replacement of the watcher. */
   private final Lock lock = new ReentrantLock();
 
   private volatile Watcher watcher;
-  private boolean closed;
 
   /** Null before the first list. */
   private volatile @Nullable List<ServiceInstance> instances;
@@ -63,6 +63,23 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
+   * Returns a future that completes when the discovery is closed, and fails with {@code CLOSED}
+   * when the client is. Nothing else ends a discovery.
+   */
+  public CompletableFuture<Void> ended() {
+    return client.transport().publish(ended);
+  }
+
+  /**
+   * Stops following the service. The future completes when the last call of the listener has
+   * returned, so the listener must not wait for it. It never fails.
+   */
+  public CompletableFuture<Void> closeAsync() {
+    close();
+    return watcher.closeAsync();
+  }
+
+  /**
    * Stops following the service, without waiting. The last list stays readable. At most one more
    * call of the listener may be under way.
    */
@@ -70,7 +87,7 @@ public final class Discovery implements AutoCloseable {
   public void close() {
     lock.lock();
     try {
-      closed = true;
+      ended.complete(null);
       watcher.close();
     } finally {
       lock.unlock();
@@ -85,7 +102,7 @@ public final class Discovery implements AutoCloseable {
   private void watchAgain(Steps retries) {
     lock.lock();
     try {
-      if (!closed) {
+      if (!ended.isDone()) {
         watcher = watch(retries);
       }
     } finally {
@@ -124,6 +141,7 @@ public final class Discovery implements AutoCloseable {
     @Override
     public void onError(MooringException error) {
       if (error.reason() == Reason.CLOSED) {
+        ended.completeExceptionally(error);
         return;
       }
       if (retries == null) {

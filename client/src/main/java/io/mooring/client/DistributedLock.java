@@ -45,7 +45,7 @@ public final class DistributedLock {
    * request. The blocking form is {@link BlockingClient#acquire}.
    */
   public CompletableFuture<Hold> acquire() {
-    return Claim.await(client, session, name, permits, "");
+    return new Claim(client, session, name, permits, "").await();
   }
 
   /**
@@ -60,6 +60,6 @@ public final class DistributedLock {
     if (wait.isNegative()) {
       throw new IllegalArgumentException("the wait is negative: " + wait);
     }
-    return Claim.await(client, session, name, permits, wait);
+    return new Claim(client, session, name, permits, "").await(wait);
   }
 }

@@ -38,15 +38,36 @@ public final class Election {
   }
 
   /**
-   * Stands as a candidate. The future completes when the candidate leads, and otherwise behaves as
-   * that of {@link DistributedLock#acquire}. Closing the hold resigns. The blocking form is {@link
-   * BlockingClient#campaign}.
+   * Stands as a candidate until the result is closed, and runs a task each time it leads. It
+   * returns at once. The task has a thread of its own, which is interrupted when the leadership
+   * ends; {@link Candidate} has the rules.
+   *
+   * @param value what the leader announces, such as its address
+   */
+  public Candidate whileLeading(String value, Candidate.Task task) {
+    checkValue(value);
+    return new Candidate(
+        client.transport(), name, () -> claim(value), Objects.requireNonNull(task, "task"));
+  }
+
+  /**
+   * Stands as a candidate, once. The future completes when the candidate leads, and otherwise
+   * behaves as that of {@link DistributedLock#acquire}. Closing the hold resigns. The blocking form
+   * is {@link BlockingClient#campaign}.
    *
    * @param value what the leader announces, such as its address
    */
   public CompletableFuture<Hold> campaign(String value) {
-    return Claim.await(
-        client, session, name, 1, Claim.checkText(Objects.requireNonNull(value, "value")));
+    checkValue(value);
+    return claim(value).await();
+  }
+
+  private static void checkValue(String value) {
+    Claim.checkText(Objects.requireNonNull(value, "value"));
+  }
+
+  private Claim claim(String value) {
+    return new Claim(client, session, name, 1, value);
   }
 
   /**

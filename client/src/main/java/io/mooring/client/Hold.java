@@ -61,7 +61,7 @@ public final class Hold implements AutoCloseable {
   /**
    * Executes an operation if the cluster still grants this hold, in one atomic step. Otherwise the
    * future fails with {@code NOT_HELD}, and nothing is written. Other failures are those of {@link
-   * MooringClient#execute}.
+   * MooringClient#execute}. The blocking form is {@link BlockingClient#execute(Hold, Op)}.
    */
   public <R> CompletableFuture<R> execute(Op<R> op) {
     return client.executeAndMap(

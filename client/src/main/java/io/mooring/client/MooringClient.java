@@ -88,14 +88,40 @@ public final class MooringClient implements AutoCloseable {
     return executeAndMap(Get.key(key), GetResult::first);
   }
 
+  /** Reads a key. */
+  public CompletableFuture<Optional<KeyValue>> get(Bytes key) {
+    return executeAndMap(Get.of(KeyRange.key(key)), GetResult::first);
+  }
+
+  /** Reads a key and decodes its value. The future fails with what the codec throws. */
+  public <T> CompletableFuture<Optional<T>> get(String key, Codec<T> codec) {
+    Objects.requireNonNull(codec, "codec");
+    return executeAndDecode(Get.key(key), found -> found.first().map(it -> it.value(codec)));
+  }
+
   /** Writes a key. */
   public CompletableFuture<PutResult> put(String key, String value) {
     return execute(Put.of(key, value));
   }
 
+  /** Writes a key. */
+  public CompletableFuture<PutResult> put(Bytes key, Bytes value) {
+    return execute(Put.of(key, value));
+  }
+
+  /** Encodes a value and writes it. */
+  public <T> CompletableFuture<PutResult> put(String key, T value, Codec<T> codec) {
+    return execute(Put.of(key, value, codec));
+  }
+
   /** Deletes a key. */
   public CompletableFuture<DeleteResult> delete(String key) {
     return execute(Delete.key(key));
+  }
+
+  /** Deletes a key. */
+  public CompletableFuture<DeleteResult> delete(Bytes key) {
+    return execute(Delete.of(KeyRange.key(key)));
   }
 
   /** Executes a {@link Get}, {@link Put}, {@link Delete} or {@link Txn}. */
@@ -114,6 +140,18 @@ public final class MooringClient implements AutoCloseable {
    */
   <R, T> CompletableFuture<T> executeAndMap(Op<R> op, Function<R, T> conversion) {
     return transport.call(op.call().map(conversion));
+  }
+
+  /**
+   * As {@link #executeAndMap}, but converts on a callback thread: for a conversion that is slow, or
+   * is the application's.
+   */
+  <R, T> CompletableFuture<T> executeAndDecode(Op<R> op, Function<R, T> conversion) {
+    return transport.start(
+        caller ->
+            transport
+                .callOnLoop(op.call().onBehalfOf(caller))
+                .thenApplyAsync(conversion, transport.newMailbox()));
   }
 
   /** Executes a write that its caller repeats, and so need not wait for a member that hangs. */
@@ -163,6 +201,11 @@ public final class MooringClient implements AutoCloseable {
    *
    * @param limit the most versions to return; each costs one read
    */
+  public CompletableFuture<List<KeyValue>> history(String key, int limit) {
+    return history(Bytes.of(key), limit);
+  }
+
+  /** Reads the {@linkplain #history(String, int) versions of a key}, newest first. */
   public CompletableFuture<List<KeyValue>> history(Bytes key, int limit) {
     return History.read(transport, key, limit);
   }
@@ -282,6 +325,14 @@ public final class MooringClient implements AutoCloseable {
   /** Returns the registry of services. */
   public Registry registry() {
     return registry;
+  }
+
+  /**
+   * Returns a future that completes when the client has closed, also with the Vert.x that it runs
+   * on. It never fails.
+   */
+  public CompletableFuture<Void> ended() {
+    return transport.ended();
   }
 
   /**

@@ -31,7 +31,6 @@ public final class PrefixCache<T> implements AutoCloseable {
   private final Codec<T> codec;
   private final Watcher watcher;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   private final Lock lock = new ReentrantLock();
   private final TreeMap<String, T> values = new TreeMap<>();
@@ -40,25 +39,12 @@ public final class PrefixCache<T> implements AutoCloseable {
   private volatile @Nullable SortedMap<String, T> snapshot;
 
   private volatile long revision;
+  private volatile boolean closed;
 
   PrefixCache(MooringClient client, String prefix, Codec<T> codec) {
     this.transport = client.transport();
     this.codec = Objects.requireNonNull(codec, "codec");
-    this.watcher =
-        client.watch(
-            Watch.prefix(prefix).withListing(),
-            new WatchListener() {
-              @Override
-              public void onUpdate(WatchUpdate update) {
-                apply(update);
-              }
-
-              @Override
-              public void onError(MooringException error) {
-                WatchListener.super.onError(error);
-                ended.completeExceptionally(error);
-              }
-            });
+    this.watcher = client.watch(Watch.prefix(prefix).withListing(), this::apply);
   }
 
   /** Returns a future for the first listing; it fails as that of {@link Watcher#ready} does. */
@@ -71,7 +57,7 @@ public final class PrefixCache<T> implements AutoCloseable {
    * store for a reason of {@link WatchListener#onError}. The cache then keeps its last state.
    */
   public CompletableFuture<Void> ended() {
-    return transport.publish(ended);
+    return watcher.ended();
   }
 
   /** Returns the value of a key. */
@@ -129,12 +115,25 @@ public final class PrefixCache<T> implements AutoCloseable {
     listeners.removeIf(each -> each.consumer.equals(listener));
   }
 
+  /**
+   * Stops following the store. The future completes when the last calls of the codec and of the
+   * listeners have returned, so those must not wait for it. It never fails.
+   */
+  public CompletableFuture<Void> closeAsync() {
+    close();
+    return transport.publish(
+        watcher.closeAsync().thenCompose(stopped -> CompletableFuture.allOf(lastCalls())));
+  }
+
+  private CompletableFuture<?>[] lastCalls() {
+    return listeners.stream().map(it -> it.mailbox.drained()).toArray(CompletableFuture<?>[]::new);
+  }
+
   /** Stops following the store, without waiting. The last state stays readable. */
   @Override
   public void close() {
+    closed = true;
     watcher.close();
-    listeners.clear();
-    ended.complete(null);
   }
 
   private void apply(WatchUpdate update) {
@@ -190,7 +189,7 @@ public final class PrefixCache<T> implements AutoCloseable {
         mailbox.execute(
             () -> {
               signalled.set(false);
-              if (listeners.contains(this)) {
+              if (!closed && listeners.contains(this)) {
                 consumer.accept(snapshot());
               }
             });

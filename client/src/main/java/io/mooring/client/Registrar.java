@@ -90,7 +90,7 @@ final class Registrar {
   }
 
   private static void withdraw(Registration unwanted) {
-    var unused = unwanted.deregister();
+    var unused = unwanted.closeAsync();
   }
 
   /** Runs a change of a publication, which completes the future that it is given. */
@@ -124,6 +124,10 @@ final class Registrar {
     steps.run(() -> publication.close(owner, removed));
     steps.after(client.transport().timeout().toNanos(), removed, () -> removed.complete(null));
     return client.transport().publish(removed.exceptionally(error -> null));
+  }
+
+  CompletableFuture<Void> endedWith(CompletableFuture<Void> closed) {
+    return client.transport().endedWith(closed);
   }
 
   private void failLate(CompletableFuture<Void> stored, Reason reason, String what) {

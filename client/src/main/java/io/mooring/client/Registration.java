@@ -14,6 +14,7 @@ public final class Registration implements AutoCloseable {
   private final Publication publication;
   private final String name;
   private final String id;
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   Registration(Registrar registrar, Publication publication, ServiceInstance instance) {
     this.registrar = registrar;
@@ -56,16 +57,31 @@ public final class Registration implements AutoCloseable {
   }
 
   /**
+   * Returns a future that completes when the registration or the client is closed. Nothing else
+   * ends a registration. It never fails.
+   */
+  public CompletableFuture<Void> ended() {
+    return registrar.endedWith(closed);
+  }
+
+  /**
    * Takes the instance out of the registry. The future completes when that is done, or else after
    * the client's timeout or a refusal, in which case the client goes on trying. It never fails.
    */
-  public CompletableFuture<Void> deregister() {
-    return registrar.deregister(this, publication);
+  public CompletableFuture<Void> closeAsync() {
+    CompletableFuture<Void> removed = registrar.deregister(this, publication);
+    closed.complete(null);
+    return removed;
   }
 
-  /** Waits for {@link #deregister}. On an event loop or when interrupted, it only begins it. */
+  /** Another name for {@link #closeAsync}. */
+  public CompletableFuture<Void> deregister() {
+    return closeAsync();
+  }
+
+  /** Waits for {@link #closeAsync}. On an event loop or when interrupted, it only begins it. */
   @Override
   public void close() {
-    Loop.awaitClosed(deregister());
+    Loop.awaitClosed(closeAsync());
   }
 }

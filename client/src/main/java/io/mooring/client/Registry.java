@@ -70,15 +70,14 @@ public final class Registry {
   public CompletableFuture<List<String>> services() {
     Get serving = Get.prefix(SERVING).keysOnly();
     Get standby = Get.prefix(STANDBY).keysOnly();
-    return client
-        .execute(Txn.of(serving, standby))
-        .thenApply(
-            done -> {
-              Set<String> names = new TreeSet<>();
-              addNames(SERVING, done.result(serving), names);
-              addNames(STANDBY, done.result(standby), names);
-              return List.copyOf(names);
-            });
+    return client.executeAndDecode(
+        Txn.of(serving, standby),
+        done -> {
+          Set<String> names = new TreeSet<>();
+          addNames(SERVING, done.result(serving), names);
+          addNames(STANDBY, done.result(standby), names);
+          return List.copyOf(names);
+        });
   }
 
   /**
@@ -88,16 +87,15 @@ public final class Registry {
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
     Get serving = Get.prefix(RegistryKeys.prefix(SERVING, checkName(name)));
     Get standby = Get.prefix(RegistryKeys.prefix(STANDBY, name));
-    return client
-        .execute(Txn.of(serving, standby))
-        .thenApply(
-            done -> {
-              List<ServiceInstance> instances = new ArrayList<>();
-              addInstances(SERVING, done.result(serving), instances);
-              addInstances(STANDBY, done.result(standby), instances);
-              instances.sort(Comparator.comparing(ServiceInstance::id));
-              return List.copyOf(instances);
-            });
+    return client.executeAndDecode(
+        Txn.of(serving, standby),
+        done -> {
+          List<ServiceInstance> instances = new ArrayList<>();
+          addInstances(SERVING, done.result(serving), instances);
+          addInstances(STANDBY, done.result(standby), instances);
+          instances.sort(Comparator.comparing(ServiceInstance::id));
+          return List.copyOf(instances);
+        });
   }
 
   private static void addNames(String directory, GetResult keys, Set<String> names) {

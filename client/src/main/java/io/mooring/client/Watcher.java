@@ -31,6 +31,22 @@ public final class Watcher implements AutoCloseable {
     return subscription.revision();
   }
 
+  /**
+   * Returns a future that completes when the watch is closed, and fails when it ends for a reason
+   * of {@link WatchListener#onError}, after that call.
+   */
+  public CompletableFuture<Void> ended() {
+    return subscription.ended();
+  }
+
+  /**
+   * Ends the watch. The future completes when the last call of the listener has returned, so the
+   * listener must not wait for it. It never fails.
+   */
+  public CompletableFuture<Void> closeAsync() {
+    return subscription.closeAsync();
+  }
+
   /** Ends the watch, without waiting. At most one more call of the listener may be under way. */
   @Override
   public void close() {

@@ -2,6 +2,7 @@ package io.mooring.client.internal;
 
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,6 +30,11 @@ public final class Mailbox implements Executor {
     if (unfinished.getAndIncrement() == 0) {
       threads.execute(this::drain);
     }
+  }
+
+  /** Returns a future that completes, in this mailbox, when all earlier tasks have run. */
+  public CompletableFuture<Void> drained() {
+    return CompletableFuture.runAsync(() -> {}, this);
   }
 
   private void drain() {

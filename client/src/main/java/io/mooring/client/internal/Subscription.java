@@ -43,6 +43,7 @@ public final class Subscription {
   private final Sink sink;
   private final Mailbox mailbox;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private final CompletableFuture<Void> outcome = new CompletableFuture<>();
   private final AtomicLong bufferedBytes = new AtomicLong();
 
   /** The first revision that has not been handed to the mailbox; 0 for now. */
@@ -103,9 +104,21 @@ public final class Subscription {
     return seen;
   }
 
+  /** Returns a future that completes on {@link #close}, or fails after the sink has been told. */
+  public CompletableFuture<Void> ended() {
+    return transport.publish(outcome);
+  }
+
+  /** Closes the watch. The future completes when the last call of the sink has returned. */
+  public CompletableFuture<Void> closeAsync() {
+    close();
+    return transport.publish(mailbox.drained());
+  }
+
   /** Ends the watch without telling the sink. */
   public void close() {
     closed = true;
+    outcome.complete(null);
     if (!started.isDone()) {
       started.completeExceptionally(new MooringException(Reason.CLOSED, "the watch is closed"));
     }
@@ -129,8 +142,12 @@ public final class Subscription {
     started.completeExceptionally(error);
     mailbox.execute(
         () -> {
-          if (!closed) {
-            sink.onError(error);
+          try {
+            if (!closed) {
+              sink.onError(error);
+            }
+          } finally {
+            outcome.completeExceptionally(error);
           }
         });
   }

@@ -228,6 +228,16 @@ public final class Transport {
     return closing.get();
   }
 
+  /** Returns a future for the end of {@link #close}. */
+  public CompletableFuture<Void> ended() {
+    return publish(closed);
+  }
+
+  /** Returns a future for the end of something that ends at the latest with the client. */
+  public CompletableFuture<Void> endedWith(CompletableFuture<Void> own) {
+    return publish(CompletableFuture.anyOf(own, closed).thenAccept(first -> {}));
+  }
+
   /** Closes the client. */
   public CompletableFuture<Void> close() {
     if (closing.compareAndSet(false, true) && !loop.execute(this::runCloseHooks)) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.client.Bytes;
+import io.mooring.client.Codec;
 import io.mooring.client.Get;
 import io.mooring.client.Hold;
 import io.mooring.client.KeyValue;
@@ -79,6 +80,9 @@ class ClientCancellationIT {
             client.leases().grant(LONG),
             client.leases().revoke(lease),
             client.history(Bytes.of("/k"), 10),
+            client.get("/k", Codec.STRING),
+            client.registry().services(),
+            client.registry().instances("pay"),
             client.election("/election").leader());
     var unused = client.execute(put).orTimeout(50, TimeUnit.MILLISECONDS);
     fails(Reason.UNAVAILABLE, client.execute(Get.key("/any"), Duration.ofMillis(100)));
