@@ -344,7 +344,7 @@ public final class ApplyDriver implements Applier {
           for (Committed committed : turn) {
             applyAll(committed);
           }
-          prefetcher.endTurn(machine.appliedIndex(), engine.coldReads());
+          prefetcher.endTurn();
           commit();
         });
   }
@@ -404,7 +404,6 @@ public final class ApplyDriver implements Applier {
       machine.skip(entry.index(), entry.term());
       recordConfiguration(entry, true);
     } else {
-      prefetcher.applying(command);
       answer(command, execute(open, entry, command, reply), reply);
     }
   }

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * applies 10,000 puts a second at most, although the disk could serve many such reads at once.
  *
  * <p>The results are dropped: the reads only bring pages into memory, so they cannot change an
- * outcome. Nothing is read, and no thread runs, until the engine reports cold reads. Prefetching
- * hides those, so it stops after {@link #ACTIVE_ENTRIES} and starts again if they return.
+ * outcome. Nothing is read, and no thread runs, unless the engine {@link MvccEngine#isCold is
+ * cold}.
  *
  * <p>Confined to the apply thread, except for the tasks that it starts.
  */
@@ -43,24 +43,10 @@ public final class Prefetcher {
   /** Reads that wait for the disk at the same time. */
   public static final int THREADS = 8;
 
-  /** Keys, at least one for each entry, after which the cold reads are counted. */
-  static final int SAMPLE_KEYS = 256;
-
-  /** The store is cold when one key in so many has waited for the disk. */
-  private static final int COLD_PART = 8;
-
-  static final int ACTIVE_ENTRIES = 16_384;
-
   /** Keys of one lease or range that are read ahead. */
   private static final int GROUP_KEYS = 4_096;
 
   private final Executor threads;
-  private long sampledIndex;
-  private long sampledColdReads;
-  private long activeUntilIndex;
-
-  /** Keys since the last sample beyond one for each entry. */
-  private long furtherKeys;
 
   /** The keys of the current turn that no thread has taken yet. */
   private @Nullable Deque<Read> waiting;
@@ -90,7 +76,7 @@ public final class Prefetcher {
    * @param allValues whether watchers want the previous values
    */
   void beginTurn(List<Committed> turn, MvccEngine engine, boolean allValues) {
-    if (sampledIndex >= activeUntilIndex) {
+    if (!engine.base().isCold()) {
       return;
     }
     Deque<Read> reads = new ConcurrentLinkedDeque<>();
@@ -114,33 +100,11 @@ public final class Prefetcher {
     }
   }
 
-  /** Counts the keys of a command that is applied. */
-  void applying(Command command) {
-    if (command.hasTxn()) {
-      furtherKeys += Math.max(0, command.getTxn().getSuccessCount() - 1);
-    } else if (command.hasExpireLeases()) {
-      furtherKeys += Math.max(0, command.getExpireLeases().getIdsCount() - 1);
-    }
-  }
-
-  /**
-   * Drops the keys that were applied before a thread took them, and decides about the next turn.
-   *
-   * @param coldReads see {@link MvccEngine#coldReads}
-   */
-  void endTurn(long appliedIndex, long coldReads) {
+  /** Drops the keys that were applied before a thread took them. */
+  void endTurn() {
     if (waiting != null) {
       waiting.clear();
       waiting = null;
-    }
-    long entries = appliedIndex - sampledIndex;
-    if (entries + furtherKeys >= SAMPLE_KEYS) {
-      if (coldReads - sampledColdReads >= (entries + furtherKeys) / COLD_PART) {
-        activeUntilIndex = appliedIndex + ACTIVE_ENTRIES;
-      }
-      furtherKeys = 0;
-      sampledIndex = appliedIndex;
-      sampledColdReads = coldReads;
     }
   }
 

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  *       the rest moves to a reader thread.
  *   <li>Everything else may wait for a disk and runs on a reader thread. Reads requested in the
  *       same turn of the loop share a task, and their replies return together. A range that takes
- *       longer than about 0.2 ms does not hold up the others: they go on in another task. When
- *       single keys turn out to come from the disk, the rest of them is spread over many threads.
+ *       longer than about 0.2 ms does not hold up the others: they go on in another task. While the
+ *       engine {@link MvccEngine#isCold is cold}, single keys are spread over many threads.
  * </ol>
  *
  * <p>Compaction may pass the revision of a view before the range is read. A request for the newest
@@ -55,15 +55,6 @@ public final class RangeReader {
 
   /** Single keys in one task: enough to hide the hand-over, few enough to occupy all readers. */
   private static final int TASK_KEYS = 64;
-
-  /** A read of a key from memory takes a few microseconds, one from a fast disk about 100. */
-  private static final long COLD_READ_NS = 50_000;
-
-  /** One slow read may be a pause of the thread. So many, if they are frequent, are the disk. */
-  private static final int COLD_READS = 2;
-
-  /** Slow reads are frequent when their share is above 1 divided by this. */
-  private static final int COLD_PART = 3;
 
   /** Single keys in a task that waits for the disk. */
   private static final int COLD_TASK_KEYS = 8;
@@ -199,7 +190,8 @@ public final class RangeReader {
 
   /** Passes the reads of this turn to the reader threads. */
   private void sendReads() {
-    List<StoreRead> all = reads;
+    boolean cold = reads.get(0).request.view().engine().base().isCold();
+    List<StoreRead> all = cold ? spreadPoints(reads) : reads;
     reads = new ArrayList<>();
     int from = 0;
     int weight = 0;
@@ -213,8 +205,24 @@ public final class RangeReader {
     }
   }
 
+  /** Passes single keys to the threads for cold reads, and returns the reads that remain. */
+  private List<StoreRead> spreadPoints(List<StoreRead> all) {
+    List<StoreRead> kept = new ArrayList<>();
+    List<StoreRead> points = new ArrayList<>();
+    for (StoreRead read : all) {
+      (read.request.query().keys().point() ? points : kept).add(read);
+    }
+    for (int from = 0; from < points.size(); from += COLD_TASK_KEYS) {
+      List<StoreRead> some = points.subList(from, Math.min(points.size(), from + COLD_TASK_KEYS));
+      if (!readers.offerCold(new ReadTask(some))) {
+        kept.addAll(some);
+      }
+    }
+    return kept;
+  }
+
   private void send(List<StoreRead> some) {
-    if (!readers.offer(new ReadTask(some, false))) {
+    if (!readers.offer(new ReadTask(some))) {
       some.forEach(read -> read.promise.fail(EtcdError.TOO_MANY_REQUESTS.exception()));
     }
   }
@@ -223,15 +231,9 @@ public final class RangeReader {
   private final class ReadTask implements Runnable {
     private List<StoreRead> batch;
     private int position;
-    private final boolean cold;
-    private int slowReads;
 
-    /**
-     * @param cold whether the task runs on a thread for cold reads
-     */
-    ReadTask(List<StoreRead> batch, boolean cold) {
+    ReadTask(List<StoreRead> batch) {
       this.batch = batch;
-      this.cold = cold;
     }
 
     @Override
@@ -241,18 +243,11 @@ public final class RangeReader {
         for (; position < batch.size(); position++) {
           StoreRead read = batch.get(position);
           Request request = read.request;
-          long beganNs = loop.nowNs();
           try {
             boolean sameEngine = request.view().engine() == engine;
             read.reply = sameEngine ? scan(request, snapshot, this::passOn) : scan(request);
           } catch (EtcdException refusal) {
             read.failure = refusal;
-          }
-          if (!cold && request.query().keys().point() && loop.nowNs() - beganNs > COLD_READ_NS) {
-            slowReads++;
-            if (slowReads >= COLD_READS && slowReads * COLD_PART > position) {
-              spreadRest();
-            }
           }
         }
       } catch (Throwable fault) {
@@ -263,22 +258,6 @@ public final class RangeReader {
         }
       }
       complete(batch);
-    }
-
-    /** Passes the single keys that have not been read to the threads for cold reads. */
-    private void spreadRest() {
-      List<StoreRead> kept = new ArrayList<>(batch.subList(0, position + 1));
-      List<StoreRead> points = new ArrayList<>();
-      for (StoreRead read : batch.subList(position + 1, batch.size())) {
-        (read.request.query().keys().point() ? points : kept).add(read);
-      }
-      for (int from = 0; from < points.size(); from += COLD_TASK_KEYS) {
-        List<StoreRead> some = points.subList(from, Math.min(points.size(), from + COLD_TASK_KEYS));
-        if (!readers.offerCold(new ReadTask(some, true))) {
-          kept.addAll(some);
-        }
-      }
-      batch = kept;
     }
 
     /** Lets the others go on, since the current read takes longer. */

@@ -94,7 +94,7 @@ public final class Readers implements ReaderPool, AutoCloseable {
   @Override
   public void close() {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_TIMEOUT_SECONDS);
-    close(pool, deadlineNs); // first, since its tasks pass reads on to the other
+    close(pool, deadlineNs);
     close(coldPool, deadlineNs);
   }
 

@@ -27,7 +27,7 @@ class PrefetcherTest {
   @TempDir private Path directory;
   private final List<String> read = new ArrayList<>();
   private ApplyFixture member;
-  private long coldReads;
+  private boolean cold;
 
   @BeforeEach
   void start() {
@@ -38,7 +38,8 @@ class PrefetcherTest {
             MvccEngine.class,
             (self, method, arguments) ->
                 switch (method.getName()) {
-                  case "coldReads" -> coldReads;
+                  case "base" -> self;
+                  case "isCold" -> cold;
                   case "snapshot" -> recording(member.engine.snapshot());
                   default -> method.invoke(member.engine, arguments);
                 });
@@ -79,39 +80,17 @@ class PrefetcherTest {
   }
 
   @Test
-  void aFewSlowReadsStartNothing() {
-    coldReads = 10;
-    put(Prefetcher.SAMPLE_KEYS);
+  void keysAreReadAheadOnlyWhileTheStoreIsCold() {
     assertThat(put(3)).isEmpty();
-  }
-
-  @Test
-  void slowReadsAreFewBesideTheManyKeysOfTransactions() {
-    coldReads = 100;
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (int i = 0; i < 10; i++) {
-      txn.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("key" + i));
-    }
-    for (int i = 0; i < Prefetcher.SAMPLE_KEYS; i++) {
-      member.add(Command.newBuilder().setTxn(txn).build());
-    }
-    member.run();
-    assertThat(put(3)).isEmpty();
-  }
-
-  @Test
-  void keysAreReadAheadUntilTheStoreIsWarm() {
-    coldReads = 100;
-    put(Prefetcher.SAMPLE_KEYS);
+    cold = true;
     assertThat(put(3)).containsExactly("key1", "key2");
-    put(Prefetcher.ACTIVE_ENTRIES);
+    cold = false;
     assertThat(put(3)).isEmpty();
   }
 
   @Test
   void theKeysOfASingleTransactionAreReadAheadWithTheValuesThatItNeeds() {
-    coldReads = 100;
-    put(Prefetcher.SAMPLE_KEYS);
+    cold = true;
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = 0; i < 3; i++) {
       txn.addSuccessBuilder()
@@ -131,8 +110,8 @@ class PrefetcherTest {
       member.add(Commands.put("a" + lease, new byte[1], lease));
       member.add(Commands.put("b" + lease, new byte[1], lease));
     }
-    coldReads = 100;
-    put(Prefetcher.SAMPLE_KEYS);
+    member.run();
+    cold = true;
 
     member.add(
         Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(2)).build());
@@ -147,8 +126,8 @@ class PrefetcherTest {
 
   @Test
   void theKeysOfADeletedRangeAreReadAheadWithTheirValues() {
-    coldReads = 100;
-    put(Prefetcher.SAMPLE_KEYS);
+    put(100);
+    cold = true;
     Command.Builder delete = Command.newBuilder();
     delete
         .getDeleteRangeBuilder()

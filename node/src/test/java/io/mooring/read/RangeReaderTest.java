@@ -15,7 +15,6 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -38,9 +37,10 @@ class RangeReaderTest {
   private final SimScheduler scheduler = new SimScheduler(1);
   private final PinRegistry pins = new PinRegistry();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private boolean cold;
 
   /** Returns a view of an engine that seems to have its data on a disk. */
-  private static View onDisk(MvccEngine engine) {
+  private View onDisk(MvccEngine engine) {
     return View.of(
         (MvccEngine)
             Proxy.newProxyInstance(
@@ -49,6 +49,8 @@ class RangeReaderTest {
                 (proxy, method, arguments) ->
                     switch (method.getName()) {
                       case "heapResident" -> false;
+                      case "base" -> proxy;
+                      case "isCold" -> cold;
                       case "peek" -> Peek.UNKNOWN;
                       default -> method.invoke(engine, arguments);
                     }));
@@ -107,18 +109,8 @@ class RangeReaderTest {
     try (MvccEngine engine = open(directory)) {
       fill(engine);
       View view = onDisk(engine);
-      Loop real = scheduler.loop("slow");
-      long[] nowNs = {0};
-      Loop slowClock =
-          (Loop)
-              Proxy.newProxyInstance(
-                  Loop.class.getClassLoader(),
-                  new Class<?>[] {Loop.class},
-                  (proxy, method, arguments) ->
-                      method.getName().equals("nowNs")
-                          ? (Object) (nowNs[0] += 100_000)
-                          : method.invoke(real, arguments));
-      RangeReader reader = reader(slowClock, view);
+      cold = true;
+      RangeReader reader = reader(view);
       List<Future<ReplyBuffer>> replies = new ArrayList<>();
       for (int i = 0; i < 42; i++) {
         replies.add(reader.read(range("k%04d".formatted(i), ""), 0, view, Long.MAX_VALUE));
@@ -126,15 +118,15 @@ class RangeReaderTest {
       Future<ReplyBuffer> few = reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE);
       scheduler.runReady();
 
-      tasks.remove().run();
+      assertThat(tasks).as("six for the keys, one for the range").hasSize(7);
+      tasks.removeLast().run();
       scheduler.runReady();
-      assertThat(replies).filteredOn(Future::isComplete).hasSize(2);
-      assertThat(count(few)).as("a range stays with its reader").isEqualTo(10);
-      assertThat(tasks).hasSize(5);
+      assertThat(count(few)).as("a range stays with the readers").isEqualTo(10);
+      assertThat(replies).noneMatch(Future::isComplete);
 
       List.copyOf(tasks).forEach(Runnable::run);
       scheduler.runReady();
-      assertThat(tasks).as("they are not divided again").hasSize(5);
+      assertThat(tasks).as("they are not divided again").hasSize(6);
       for (Future<ReplyBuffer> reply : replies) {
         assertThat(count(reply)).isEqualTo(1);
       }
@@ -179,12 +171,8 @@ class RangeReaderTest {
   }
 
   private RangeReader reader(View view) {
-    return reader(scheduler.loop("client"), view);
-  }
-
-  private RangeReader reader(Loop loop, View view) {
     return new RangeReader(
-        loop,
+        scheduler.loop("client"),
         tasks::add,
         new ReplyBudget(1 << 20),
         new HeaderWriter(1, 2, () -> 1),

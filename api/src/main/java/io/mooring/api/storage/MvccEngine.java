@@ -64,9 +64,20 @@ public interface MvccEngine extends AutoCloseable {
   boolean maintain();
 
   /**
-   * Counts the reads of a key by write batches that took so long that they probably waited for the
-   * disk. Reading such keys from a snapshot beforehand makes the batch faster. Apply thread.
+   * Whether reads of single keys often wait for the disk at present. A member then reads keys on
+   * many threads at once: those of gets, and those that its next batches need. Any thread; never
+   * blocks, and must be cheap.
    */
+  default boolean isCold() {
+    return false;
+  }
+
+  /**
+   * Counts the reads of write batches that probably waited for the disk.
+   *
+   * @deprecated a member does not call it; override {@link #isCold}
+   */
+  @Deprecated
   default long coldReads() {
     return 0;
   }

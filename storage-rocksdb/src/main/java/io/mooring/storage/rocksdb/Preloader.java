@@ -18,18 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Preloader {
 
-  /** One get in so many is timed. Odd, since reads of keys and of their values alternate. */
-  private static final int SAMPLED_PART = 17;
-
-  /** Timed gets after which the slow ones are counted. */
-  static final int SAMPLES = 128;
-
-  /** A get from memory takes about a tenth of this. */
-  private static final long COLD_NS = 100_000;
-
-  /** The store is cold when one get in so many has waited for the disk. */
-  private static final int COLD_PART = 8;
-
   /** Bounds the waste where other programs take the memory: a tenth of the time at most. */
   private static final int REST_FACTOR = 9;
 
@@ -42,12 +30,7 @@ final class Preloader {
   private final LongSupplier clock;
   private volatile boolean closed;
 
-  /** Counted without a lock: a lost count only moves a sample. */
-  private int gets;
-
   // Guarded by this.
-  private int samples;
-  private int coldSamples;
   private long restUntilNs;
   private long loadedBytes;
   private @Nullable Thread loading;
@@ -69,21 +52,9 @@ final class Preloader {
         : 0;
   }
 
-  /** Whether the next get should be timed. */
-  boolean wantsSample() {
-    return ++gets % SAMPLED_PART == 0;
-  }
-
-  /** Takes the duration of a get. Any thread. */
-  synchronized void sample(long tookNs) {
-    coldSamples += tookNs > COLD_NS ? 1 : 0;
-    if (++samples < SAMPLES) {
-      return;
-    }
-    boolean cold = coldSamples >= SAMPLES / COLD_PART;
-    samples = 0;
-    coldSamples = 0;
-    if (cold && !closed && loading == null && clock.getAsLong() - restUntilNs >= 0) {
+  /** Starts a pass, unless one is under way or the rest after the last is not over. Any thread. */
+  synchronized void start() {
+    if (!closed && loading == null && clock.getAsLong() - restUntilNs >= 0) {
       loading = new Thread(this::loadAll, "rocksdb-preload");
       loading.setDaemon(true);
       loading.start();

@@ -35,9 +35,6 @@ final class RocksStore implements OrderedStore {
 
   private static final long CLOSE_WAIT_MS = 2_000;
 
-  /** A larger value is slow to copy even from memory. */
-  private static final int SAMPLED_VALUE_BYTES = 32 << 10;
-
   private final RocksErrors errors;
   private final RocksSettings settings;
   private final RocksDB db;
@@ -209,12 +206,7 @@ final class RocksStore implements OrderedStore {
       if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
         return null;
       }
-      boolean sampled = preloader.wantsSample();
-      long startNs = sampled ? System.nanoTime() : 0;
       int bytes = db.get(family, options, scratch.key().filledWith(key), value.clear());
-      if (sampled && bytes <= SAMPLED_VALUE_BYTES) {
-        preloader.sample(System.nanoTime() - startNs);
-      }
       if (bytes > value.capacity()) {
         bytes = db.get(family, options, scratch.key().filledWith(key), value.clear(bytes));
       }
@@ -274,6 +266,11 @@ final class RocksStore implements OrderedStore {
     } finally {
       users.leave();
     }
+  }
+
+  @Override
+  public void preload() {
+    preloader.start();
   }
 
   @Override

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Table files are read only while gets are slow and the store fits into memory. */
+/** Table files are read only if the store fits into memory, and with a rest between two passes. */
 class PreloaderTest {
 
   @TempDir Path directory;
@@ -25,36 +25,28 @@ class PreloaderTest {
     preloader = new Preloader(directory, () -> limitBytes, () -> nowNs);
   }
 
-  private long loadedAfter(int slowGets) throws InterruptedException {
-    for (int i = 0; i < Preloader.SAMPLES; i++) {
-      preloader.sample(i < slowGets ? 500_000 : 10_000);
-    }
+  private long preload() throws InterruptedException {
+    preloader.start();
     return preloader.awaitIdle();
   }
 
   @Test
-  void aFewSlowGetsLoadNothing() throws InterruptedException {
-    assertThat(loadedAfter(10)).isZero();
-    assertThat(loadedAfter(10)).isZero();
-  }
-
-  @Test
   void aColdStoreIsLoadedAndAgainOnlyAfterARest() throws InterruptedException {
-    assertThat(loadedAfter(50)).isEqualTo(300_000);
-    assertThat(loadedAfter(50)).isEqualTo(300_000);
+    assertThat(preload()).isEqualTo(300_000);
+    assertThat(preload()).isEqualTo(300_000);
     nowNs += Preloader.MIN_REST_NS;
-    assertThat(loadedAfter(50)).isEqualTo(600_000);
+    assertThat(preload()).isEqualTo(600_000);
   }
 
   @Test
   void aStoreThatDoesNotFitIsNotLoaded() throws InterruptedException {
     limitBytes--;
-    assertThat(loadedAfter(50)).isZero();
+    assertThat(preload()).isZero();
   }
 
   @Test
   void aClosedStoreIsNotLoaded() throws InterruptedException {
     preloader.close();
-    assertThat(loadedAfter(50)).isZero();
+    assertThat(preload()).isZero();
   }
 }

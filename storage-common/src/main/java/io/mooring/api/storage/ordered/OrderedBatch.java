@@ -297,24 +297,13 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   }
 
   @Override
-  @Nullable ByteBuffer storedLatest(byte[] key) {
-    if (engine.filter().excludes(key)) {
-      return null;
-    }
-    ByteBuffer stored = stored(Space.LATEST, key);
-    if (stored == null) {
-      engine.filter().missed();
-    }
-    return stored;
+  boolean knownAbsent(byte[] key) {
+    return engine.filter().excludes(key);
   }
 
   @Override
-  @Nullable ByteBuffer stored(Space space, byte[] key) {
-    StoreView store = view();
-    long beganNs = System.nanoTime();
-    ByteBuffer stored = store.get(space, key);
-    engine.batchRead(System.nanoTime() - beganNs);
-    return stored;
+  void missed() {
+    engine.filter().missed();
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.mooring.api.storage.tree.PersistentTree;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,12 +41,6 @@ public final class OrderedEngine implements MvccEngine {
    */
   private static final int TRIM_ROWS = 1024;
 
-  /** A read from memory takes a few microseconds, one from a fast disk about 100. */
-  private static final long COLD_READ_NS = 50_000;
-
-  /** A slow read after so many fast ones is more likely a pause of the thread than the disk. */
-  private static final int WARM_READS = 8;
-
   /** See {@link #excessBytes}. */
   private static final int EXCESS_HEAP_PART = 8;
 
@@ -54,6 +49,7 @@ public final class OrderedEngine implements MvccEngine {
   private final OrderedStore store;
   private final RecordCodec.Pool codecs;
   private final RowCache cache;
+  private final ColdDetector coldDetector;
   private final Backlog backlog;
   private final StoreWriter writer;
   private final long transactionBytes;
@@ -92,8 +88,6 @@ public final class OrderedEngine implements MvccEngine {
   private long writtenBytes;
   private long lastChangeMain;
   private long sequence;
-  private long coldReads;
-  private long fastReadsInARow;
 
   /**
    * What commits had beyond {@link #transactionBytes}. The writer merges no more than that with a
@@ -109,7 +103,8 @@ public final class OrderedEngine implements MvccEngine {
       ValueLayout layout,
       OrderedStore store,
       StoreRecovery recovery,
-      boolean ownThread) {
+      boolean ownThread,
+      LongSupplier clock) {
     this.name = name;
     this.config = config;
     this.store = store;
@@ -123,6 +118,7 @@ public final class OrderedEngine implements MvccEngine {
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
     cache = new RowCache(profile.heapCacheBytes() / 4);
+    coldDetector = new ColdDetector(clock, store::preload);
     filter = new KeyFilter(profile.heapCacheBytes() / 4, profile.partKeys());
     slabs = recovery.slabs();
     trimmer = new Trimmer(slabs);
@@ -164,12 +160,12 @@ public final class OrderedEngine implements MvccEngine {
       OrderedProfile profile,
       ValueLayout layout,
       OrderedStore store) {
-    return open(name, config, profile, layout, store, true);
+    return open(name, config, profile, layout, store, true, System::nanoTime);
   }
 
   /**
    * Opens an engine without a thread. {@link #write} does the writer's work, so a simulator decides
-   * when it happens.
+   * when it happens. It reads no clock either, and is never cold.
    */
   public static OrderedEngine openWithoutThread(
       String name, EngineConfig config, OrderedProfile profile, OrderedStore store) {
@@ -183,22 +179,23 @@ public final class OrderedEngine implements MvccEngine {
       OrderedProfile profile,
       ValueLayout layout,
       OrderedStore store) {
-    return open(name, config, profile, layout, store, false);
+    return open(name, config, profile, layout, store, false, () -> 0);
   }
 
-  private static OrderedEngine open(
+  static OrderedEngine open(
       String name,
       EngineConfig config,
       OrderedProfile profile,
       ValueLayout layout,
       OrderedStore store,
-      boolean ownThread) {
+      boolean ownThread,
+      LongSupplier clock) {
     try {
       StoreRecovery recovery =
           StoreRecovery.of(
               store, config.directory().toString(), profile.slabBytes(), profile.partKeys());
       OrderedEngine engine =
-          new OrderedEngine(name, config, profile, layout, store, recovery, ownThread);
+          new OrderedEngine(name, config, profile, layout, store, recovery, ownThread, clock);
       store.listen(
           new OrderedStore.Listener() {
             @Override
@@ -463,20 +460,19 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   @Override
-  public long coldReads() {
-    return coldReads;
+  public boolean isCold() {
+    return coldDetector.isCold();
   }
 
-  /** Takes note of how long a batch has waited for a key from the store. */
-  void batchRead(long tookNs) {
-    if (tookNs <= COLD_READ_NS) {
-      fastReadsInARow++;
-      return;
-    }
-    if (fastReadsInARow < WARM_READS) {
-      coldReads++;
-    }
-    fastReadsInARow = 0;
+  /**
+   * Returns 0.
+   *
+   * @deprecated see {@link #isCold}
+   */
+  @Deprecated
+  @Override
+  public long coldReads() {
+    return MvccEngine.super.coldReads();
   }
 
   @Override
@@ -564,6 +560,10 @@ public final class OrderedEngine implements MvccEngine {
     if (closed.get()) {
       throw closedException();
     }
+  }
+
+  ColdDetector coldDetector() {
+    return coldDetector;
   }
 
   RowCache cache() {

@@ -54,6 +54,12 @@ public interface OrderedStore extends AutoCloseable {
    */
   void sync();
 
+  /**
+   * Called again and again while reads wait for the disk. The store may fill its caches in the
+   * background. Any thread; must not block.
+   */
+  default void preload() {}
+
   /** Space that the store uses. Cheap, never blocks. */
   Sizes sizes();
 

@@ -65,15 +65,13 @@ abstract class StoreReads implements VersionReader {
     return engine.cache().newest(key);
   }
 
-  /** Reads the record of a key from {@code latest}. */
-  @Nullable ByteBuffer storedLatest(byte[] key) {
-    return stored(Space.LATEST, key);
+  /** Whether a key outside the overlay is known not to exist now, without a read of the store. */
+  boolean knownAbsent(byte[] key) {
+    return false;
   }
 
-  /** Reads a record that a get needs. */
-  @Nullable ByteBuffer stored(Space space, byte[] key) {
-    return view().get(space, key);
-  }
+  /** Called when a get has not found its key in {@code latest}. */
+  void missed() {}
 
   /** Called when the store has returned the newest change of a key, so that it can be cached. */
   void seen(Row row) {
@@ -96,25 +94,41 @@ abstract class StoreReads implements VersionReader {
     long atRevision = readable(requestedRevision);
     try {
       Row newest = overlayGet(key);
-      if (newest == null) {
-        Row cached = cached(key, withPayload);
-        if (cached != null && cached.main <= atRevision && (!withPayload || cached.hasPayload())) {
-          return cached.toVersion(withPayload);
-        }
-      } else if (newest.main <= atRevision) {
-        return newest.tombstone() ? null : newest.toVersion(withPayload);
-      }
       if (newest != null) {
+        if (newest.main <= atRevision) {
+          return newest.tombstone() ? null : newest.toVersion(withPayload);
+        }
         found.show(newest);
-      } else if (!showStored(key, atRevision, withPayload, found)) {
-        return null;
+        return foundVersion(key, atRevision, withPayload);
       }
-      return resolve(key, atRevision, found)
-          ? found.toVersion(key.clone(), withPayload, codec)
-          : null;
+      Row cached = cached(key, withPayload);
+      if (cached != null && cached.main <= atRevision && (!withPayload || cached.hasPayload())) {
+        return cached.toVersion(withPayload);
+      }
+      return highestDead() <= atRevision && knownAbsent(key)
+          ? null
+          : storedVersion(key, atRevision, withPayload);
     } catch (EngineException e) {
       throw engine.reportFault(e);
     }
+  }
+
+  /** The copy of the value is timed too: a store that maps its files reads the disk only then. */
+  private @Nullable Version storedVersion(byte[] key, long atRevision, boolean withPayload) {
+    ColdDetector detector = engine.coldDetector();
+    long beganNs = detector.nowNs();
+    Version version =
+        showStored(key, atRevision, withPayload, found)
+            ? foundVersion(key, atRevision, withPayload)
+            : null;
+    detector.record(beganNs, version == null || found.reference ? 0 : found.payloadLength);
+    return version;
+  }
+
+  private @Nullable Version foundVersion(byte[] key, long atRevision, boolean withPayload) {
+    return resolve(key, atRevision, found)
+        ? found.toVersion(key.clone(), withPayload, codec)
+        : null;
   }
 
   /**
@@ -135,8 +149,9 @@ abstract class StoreReads implements VersionReader {
    * @return false when the store has none that is visible at the revision
    */
   private boolean showStored(byte[] key, long atRevision, boolean withPayload, VersionSlot slot) {
-    ByteBuffer stored = storedLatest(key);
+    ByteBuffer stored = view().get(Space.LATEST, key);
     if (stored == null) {
+      missed();
       if (highestDead() <= atRevision) {
         return false;
       }
@@ -214,7 +229,7 @@ abstract class StoreReads implements VersionReader {
   final void fetchPayload(VersionSlot slot) {
     long main = slot.main;
     int sub = slot.sub;
-    ByteBuffer stored = stored(Space.HISTORY, RevisionKey.of(main, sub));
+    ByteBuffer stored = view().get(Space.HISTORY, RevisionKey.of(main, sub));
     if (stored == null) {
       throw codec.damaged("at revision " + main + "." + sub + " is missing", null);
     }

@@ -34,19 +34,6 @@ class LargeStoreTest {
   }
 
   @Test
-  void onlySlowReadsCloseToEachOtherCountAsCold() {
-    try (OrderedEngine engine = open()) {
-      for (int read = 1; read <= 1_000; read++) {
-        engine.batchRead(read % 100 == 0 ? 5_000_000 : 2_000);
-      }
-      assertThat(engine.coldReads()).isZero();
-      engine.batchRead(2_000);
-      engine.batchRead(100_000);
-      assertThat(engine.coldReads()).isEqualTo(1);
-    }
-  }
-
-  @Test
   void loadedKeysLeaveTheHeap() {
     int batchKeys = 5_000;
     try (OrderedEngine engine = open()) {
