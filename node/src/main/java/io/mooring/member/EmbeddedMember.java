@@ -2,7 +2,6 @@ package io.mooring.member;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.UpdateMember;
-import io.mooring.base.Check;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
@@ -38,6 +37,15 @@ import org.slf4j.LoggerFactory;
  * <p>Start and stop each have a thread of their own. The program's threads may be interrupted,
  * which would close the files that they are using, and Netty and Vert.x would leave thread-local
  * state in them.
+ *
+ * <pre>{@code
+ * NEW --start--> STARTING --it serves--> RUNNING
+ *  |                |                       |
+ *  +----------------+-----------------------+--stop--> STOPPING
+ * }</pre>
+ *
+ * <p>Only the first stop counts, whatever its {@link Cause}. Its thread closes what the state
+ * before had open, and then completes {@link #ended}.
  */
 public final class EmbeddedMember {
 
@@ -69,25 +77,56 @@ public final class EmbeddedMember {
   /** A fault that the member could not survive. */
   public record Fault(FatalReason reason, Throwable cause) {}
 
+  private enum State {
+    NEW,
+    STARTING,
+    RUNNING,
+    /** The last state, also once everything is closed. */
+    STOPPING
+  }
+
+  /** Why a member stops. */
+  private enum Cause {
+    /** The program closes it: calls in progress may end, and leadership is transferred. */
+    CLOSE,
+    /** The program ends it at once, or its start has failed. */
+    KILL,
+    /** A fatal fault ends it at once. The listener learns of it. */
+    FAULT,
+    /**
+     * The cluster has removed it. It stops as for {@link #CLOSE}, and the listener learns of it.
+     */
+    REMOVAL
+  }
+
+  /**
+   * The end of a member's life.
+   *
+   * @param thread has stopped the member, and is about to exit
+   * @param failure what has failed on the way; null for nothing
+   */
+  private record End(Cause cause, Thread thread, @Nullable RuntimeException failure) {}
+
   private final EmbeddedSettings settings;
   private final Host host;
   private final Listener listener;
-  private final AtomicBoolean begun = new AtomicBoolean();
-  private final AtomicReference<@Nullable Thread> stopper = new AtomicReference<>();
+  private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
+
+  /** The first one, in any state. */
   private final AtomicReference<@Nullable Fault> fault = new AtomicReference<>();
 
-  /** Completes when the start has ended, with whether it has succeeded. */
-  private final CompletableFuture<Boolean> served = new CompletableFuture<>();
+  /** Completes when the start opens nothing more, whether it has succeeded or not. */
+  private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
-  /** Completes when nothing is open any more, with what has failed on the way. */
-  private final CompletableFuture<@Nullable RuntimeException> closed = new CompletableFuture<>();
+  /** Completes when nothing is open any more. */
+  private final CompletableFuture<End> ended = new CompletableFuture<>();
 
+  // What the start has made so far.
   private volatile @Nullable Path temporary;
   private volatile EmbeddedSettings inForce;
   private volatile @Nullable MemberInfo info;
   private volatile @Nullable MemberCore core;
-  private volatile @Nullable RunningMember node;
-  private volatile boolean removed;
+  private volatile @Nullable RunningMember member;
 
   /** Prepares a member; nothing runs before {@link #start}. */
   public EmbeddedMember(EmbeddedSettings settings, Resources resources, Listener listener) {
@@ -109,7 +148,7 @@ public final class EmbeddedMember {
                 : UNSYNCED_SEGMENT_BYTES,
             this::fatal,
             this::removed,
-            () -> stopper.get() != null,
+            this::isStopping,
             hooks);
   }
 
@@ -166,7 +205,7 @@ public final class EmbeddedMember {
    * @throws IllegalStateException if it was started or stopped before
    */
   public CompletableFuture<Void> start() {
-    if (!begun.compareAndSet(false, true)) {
+    if (!state.compareAndSet(State.NEW, State.STARTING)) {
       throw new IllegalStateException("this member was started or closed before");
     }
     CompletableFuture<Void> serving = new CompletableFuture<>();
@@ -191,22 +230,21 @@ public final class EmbeddedMember {
     if (warmUp != null) {
       join(warmUp);
     }
-    if (failure == null && stopper.get() == null) {
-      served.complete(true);
+    opened.complete(null);
+    if (failure == null && state.compareAndSet(State.STARTING, State.RUNNING)) {
       serving.complete(null);
       return;
     }
-    boolean aborted = !stop(false);
-    served.complete(false);
-    awaitClosed();
-    serving.completeExceptionally(aborted || failure == null ? whyAborted() : failure);
+    boolean aborted = !stop(Cause.KILL);
+    Cause cause = awaitEnd().cause;
+    serving.completeExceptionally(aborted || failure == null ? whyAborted(cause) : failure);
   }
 
-  private StartException whyAborted() {
+  private StartException whyAborted(Cause cause) {
     Fault met = fault.get();
     if (met == null) {
       return new StartException(
-          removed
+          cause == Cause.REMOVAL
               ? "the member has been permanently removed from the cluster"
               : "the member was closed before it could serve");
     }
@@ -223,7 +261,7 @@ public final class EmbeddedMember {
     settings.notes().forEach(note -> LOG.info("{}", note));
     settings.config().warnings().forEach(warning -> LOG.warn("{}", warning));
     RunningMember serving = RunningMember.start(config, host, this::checked);
-    node = serving;
+    member = serving;
     if (FreePorts.hasAnyPort(settings.config().urls().advertisePeer())) {
       publishPeerUrls(serving.core());
     }
@@ -250,7 +288,7 @@ public final class EmbeddedMember {
   private void checked(MemberCore built) {
     info = built.info();
     core = built;
-    if (stopper.get() != null) {
+    if (isStopping()) {
       built.abort(); // the stop may have found no core
     }
   }
@@ -280,15 +318,14 @@ public final class EmbeddedMember {
   private void fatal(String where, Throwable cause) {
     FatalReason reason = FatalReason.of(where, cause);
     if (fault.compareAndSet(null, new Fault(reason, cause))) {
-      stop(false, true);
+      stop(Cause.FAULT);
       LOG.error("the member stops: {}", reason.text(), reason.defect() ? cause : null);
     }
   }
 
   private void removed() {
     LOG.warn("the member has been permanently removed from the cluster");
-    removed = true;
-    stop(true, true);
+    stop(Cause.REMOVAL);
   }
 
   /**
@@ -300,7 +337,7 @@ public final class EmbeddedMember {
    */
   public void close(boolean gracefully) {
     boolean first = stop(gracefully);
-    RuntimeException failure = awaitClosed();
+    RuntimeException failure = awaitEnd().failure;
     if (first && failure != null) {
       throw failure;
     }
@@ -308,59 +345,74 @@ public final class EmbeddedMember {
 
   /** Begins to stop the member, and returns whether nobody else has. Never blocks. */
   public boolean stop(boolean gracefully) {
-    return stop(gracefully, false);
+    return stop(gracefully ? Cause.CLOSE : Cause.KILL);
   }
 
-  private boolean stop(boolean gracefully, boolean byItself) {
-    Thread thread = thread("stop", () -> runStop(gracefully, byItself));
-    if (!stopper.compareAndSet(null, thread)) {
+  private boolean stop(Cause cause) {
+    State before = state.getAndSet(State.STOPPING);
+    if (before == State.STOPPING) {
       return false;
     }
-    if (begun.compareAndSet(false, true)) {
-      served.complete(false);
-    }
-    thread.start();
+    thread("stop", () -> runStop(before, cause)).start();
     return true;
   }
 
-  /** A member that the program stops tells its listener nothing, which might start it again. */
-  private void runStop(boolean gracefully, boolean byItself) {
-    CloseSequence closing = new CloseSequence();
+  private void runStop(State before, Cause cause) {
+    RuntimeException failure = null;
     try {
-      MemberCore starting = core;
-      if (starting != null && !served.isDone()) {
-        closing.then("ending the start", starting::abort);
+      CloseSequence closing = new CloseSequence();
+      if (before == State.STARTING) {
+        endStart(closing);
       }
-      boolean hasServed = served.join();
-      RunningMember running = node;
-      if (running != null) {
-        closing.then(
-            "stopping the member", gracefully && hasServed ? running::close : running::kill);
+      RunningMember open = member;
+      if (open != null) {
+        boolean graceful =
+            before == State.RUNNING && (cause == Cause.CLOSE || cause == Cause.REMOVAL);
+        closing.then("stopping the member", graceful ? open::close : open::kill);
       }
       closing.then("deleting the temporary directory", this::deleteTemporary);
-      Fault met = fault.get();
-      if (hasServed && byItself) {
-        thread("callback", met == null ? listener::removed : () -> listener.failed(met)).start();
-      }
-      if (hasServed && met != null) {
-        throw new StartException(
-            met.reason.text(), met.cause); // it explains whatever else has failed
+      if (before == State.RUNNING) {
+        report(cause);
       }
       closing.end();
     } catch (RuntimeException e) {
-      closed.complete(e);
+      failure = e;
     } finally {
       // The program may keep this object, and must not keep the store with it.
       core = null;
-      node = null;
-      closed.complete(null);
+      member = null;
+      ended.complete(new End(cause, Thread.currentThread(), failure));
     }
   }
 
-  private @Nullable RuntimeException awaitClosed() {
-    RuntimeException failure = closed.join();
-    join(Check.present(stopper.get(), "closed without a stop"));
-    return failure;
+  private void endStart(CloseSequence closing) {
+    MemberCore starting = core;
+    if (starting != null && !opened.isDone()) {
+      closing.then("ending the start", starting::abort);
+    }
+    opened.join();
+  }
+
+  /**
+   * Reports the end of a member that has served. If the program has stopped it, the listener learns
+   * nothing: it might start the member again.
+   *
+   * @throws StartException after a fault, which explains whatever else has failed
+   */
+  private void report(Cause cause) {
+    Fault met = fault.get();
+    if (cause == Cause.FAULT || cause == Cause.REMOVAL) {
+      thread("callback", met == null ? listener::removed : () -> listener.failed(met)).start();
+    }
+    if (met != null) {
+      throw new StartException(met.reason.text(), met.cause);
+    }
+  }
+
+  private End awaitEnd() {
+    End end = ended.join();
+    join(end.thread);
+    return end;
   }
 
   /** Waits for a thread that is about to end, whether or not this one is interrupted. */
@@ -404,7 +456,11 @@ public final class EmbeddedMember {
 
   /** Whether the member serves: it has started, and its stop has not begun. */
   public boolean isRunning() {
-    return served.getNow(false) && stopper.get() == null;
+    return state.get() == State.RUNNING;
+  }
+
+  private boolean isStopping() {
+    return state.get() == State.STOPPING;
   }
 
   /** The first fatal fault; null without one. */
@@ -443,6 +499,6 @@ public final class EmbeddedMember {
 
   /** The member; null unless it {@link #isRunning}. */
   public @Nullable RunningMember running() {
-    return isRunning() ? node : null;
+    return isRunning() ? member : null;
   }
 }

@@ -265,6 +265,7 @@ public final class MemberCore {
   void close(Runnable closeReaders) {
     if (!raft.isBuilt()) { // log and engine still belong to the storage
       new CloseSequence()
+          .then("closing the readers", closeReaders)
           .then("closing the storage", storage::close)
           .then("ending the check of certificates", tls::close)
           .then("ending the threads", loops::close)

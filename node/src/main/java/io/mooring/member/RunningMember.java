@@ -1,72 +1,106 @@
 package io.mooring.member;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.PublishMember;
 import io.mooring.auth.JwtKeys;
 import io.mooring.auth.Logins;
+import io.mooring.base.Check;
+import io.mooring.base.MemberUrl;
+import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.config.CatalogueSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseVerticle;
+import io.mooring.machine.Outcome;
 import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.SrvDiscovery;
 import io.mooring.member.bootstrap.TokenDiscovery;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.metrics.DnsMetrics;
 import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.dns.DnsServer;
+import io.mooring.net.dns.LabelFile;
+import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.http.ClientConnections;
+import io.mooring.net.http.ClientListener;
+import io.mooring.net.http.ClientListener.Traffic;
 import io.mooring.net.http.ClientServer;
+import io.mooring.net.http.OptionalTls;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.Readers;
 import io.vertx.core.Future;
+import io.vertx.core.net.SocketAddress;
+import java.net.URI;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a cluster. A process may run any number of them. One thread starts and closes a
- * node; it must not be an event loop, since both calls block.
+ * A member that serves: all its parts, their start and their stop. A process may run any number of
+ * them. One thread starts and closes a member; it must not be an event loop, since both calls
+ * block.
+ *
+ * <p>The parts start in this order, and close in the opposite one:
+ *
+ * <ol>
+ *   <li>{@link MemberCore}: Raft listens for the other members and replays the log;
+ *   <li>{@link LeaseVerticle}: the log reports whether there is a leader;
+ *   <li>{@link DnsServer}: it answers SERVFAIL for services until the catalogue has its keys;
+ *   <li>the metrics URLs: a monitor sees a member that runs and is not healthy yet, as with etcd;
+ *   <li>the member waits for the end of the replay, for which it may need a quorum;
+ *   <li>the {@link Catalogue} begins to read its keys, in the background;
+ *   <li>the member publishes its name and client URLs to the cluster;
+ *   <li>the lease clock and the other {@link BackgroundTasks} start;
+ *   <li>the member answers requests of other members to the leader;
+ *   <li>{@link ClientServer}: it listens for clients.
+ * </ol>
  */
 public final class RunningMember implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
+  /** A part that has started above the core, and what the log calls its closing. */
+  private record Part(String closing, Runnable close) {}
+
   private final MemberCore core;
+  private final NodeConfig config;
+  private final Loops loops;
   private final Readers readers;
-  private final BackgroundTasks tasks;
-  private final Runnable stopBackground;
-  private final Runnable closeMetrics;
-  private final Logins logins;
-  private final Catalogue catalogue;
-  private final @Nullable DnsServer dns;
-  private final ClientServer clients;
+
+  /** The newest first. */
+  private final Deque<Part> parts = new ArrayDeque<>();
+
+  // Set by serve.
+  private @Nullable BackgroundTasks tasks;
+  private @Nullable DnsServer dns;
+  private List<Integer> clientPorts = List.of();
+
   private boolean closed;
 
-  /** Takes what {@link Assembly} has started. */
-  RunningMember(
-      MemberCore core,
-      Readers readers,
-      BackgroundTasks tasks,
-      Runnable stopBackground,
-      Runnable closeMetrics,
-      Logins logins,
-      Catalogue catalogue,
-      @Nullable DnsServer dns,
-      ClientServer clients) {
+  private RunningMember(MemberCore core) {
     this.core = core;
-    this.readers = readers;
-    this.tasks = tasks;
-    this.stopBackground = stopBackground;
-    this.closeMetrics = closeMetrics;
-    this.logins = logins;
-    this.catalogue = catalogue;
-    this.dns = dns;
-    this.clients = clients;
+    this.config = core.config();
+    this.loops = core.loops();
+    this.readers = Readers.of(core.resources(), Math.max(2, core.resources().processors()));
   }
 
   /**
@@ -85,7 +119,7 @@ public final class RunningMember implements AutoCloseable {
    * @param checked called once on this thread, before the log is replayed and before the member
    *     waits for a quorum. Its argument aborts the start, which then throws; any thread may run it
    * @param removed called once, on an event loop, when the cluster has removed this member; the
-   *     node is then of no use and should be closed
+   *     member is then of no use and should be closed
    */
   public static RunningMember start(
       NodeConfig config, FatalHandler fatal, Consumer<Runnable> checked, Runnable removed) {
@@ -104,9 +138,7 @@ public final class RunningMember implements AutoCloseable {
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     Loops loops =
         Loops.start(
-            new ClientConnections(Assembly.connectionSettings(config, host.resources())),
-            host,
-            fatal);
+            new ClientConnections(connectionSettings(config, host.resources())), host, fatal);
     SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     MemberStorage storage = null;
     MemberCore core;
@@ -129,7 +161,193 @@ public final class RunningMember implements AutoCloseable {
     }
     checked.accept(core);
     storage.engineEvents().logFormat(storage.engine());
-    return new Assembly(core, tokenKeys).start();
+    RunningMember member = new RunningMember(core);
+    try {
+      member.serve(tokenKeys);
+      return member;
+    } catch (EtcdException e) {
+      member.undoStart();
+      throw new StartException("ended before it could serve: " + e.getMessage());
+    } catch (RuntimeException | LinkageError e) {
+      member.undoStart();
+      throw e;
+    }
+  }
+
+  private void serve(@Nullable JwtKeys tokenKeys) {
+    core.start();
+
+    GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
+    tasks = new BackgroundTasks(core, readers, calls::failedCalls);
+    LeaseVerticle background = new LeaseVerticle(core.fatal(), tasks::build);
+    parts.push(
+        new Part("stopping the periodic tasks", loops.deploy(background, "the lease clock")));
+
+    Logins logins = startLogins(tokenKeys, background.loop()::nowNs);
+    parts.push(new Part("ending the threads for logins", logins::close));
+    Catalogue catalogue = newCatalogue();
+    parts.push(new Part("closing the catalogue", catalogue::close));
+    dns = config.dns().listen() == null ? null : startDns(catalogue);
+    ClientApi api = new ClientApi(core, background, readers, calls, logins, catalogue, dns);
+    InternalListeners metrics =
+        Futures.await(
+            InternalListeners.start(
+                background.loop(),
+                config.urls().listenMetrics(),
+                core.tls().clients(),
+                api.metricsHandler(background.loop())),
+            "listening for monitors");
+    closeLater("closing the metrics listeners", metrics::close);
+
+    core.awaitServing();
+    core.apply().sendTokensTo(logins.tokens()::issued); // not the old ones of the replay
+    if (config.catalogue().enabled()) {
+      catalogue.start(core.apply()::addEventSink);
+    }
+    publish();
+    background.serve(core.apply()::addLeaseSink);
+    core.network().leaderRequests().open(core.raft(), background.leases(), api.clusterService());
+    core.network().leaderRequests().openInquiries(api::inquire);
+    ClientServer clients =
+        Futures.await(
+            ClientServer.start(
+                loops.vertx(),
+                clientListeners(),
+                loops.clientLoops(),
+                loops.connections(),
+                api::handlersOf),
+            "listening for clients");
+    closeLater("closing the client listeners", clients::stop);
+    loops.connections().limit(clients.ports(), core.resources());
+    clientPorts = clients.ports();
+  }
+
+  private void closeLater(String closing, Supplier<Future<?>> close) {
+    parts.push(new Part(closing, () -> Futures.await(close.get(), closing)));
+  }
+
+  private Catalogue newCatalogue() {
+    CatalogueSettings settings = config.catalogue();
+    return new Catalogue(
+        new Catalogue.Settings(settings.sources(), settings.maxBytes(core.resources())),
+        core.apply()::view,
+        System::currentTimeMillis,
+        core.threadPrefix() + "catalogue");
+  }
+
+  private DnsServer startDns(Catalogue catalogue) {
+    DataDirectory directory = core.storage().directory();
+    LabelFile labels =
+        new LabelFile(
+            directory.dnsLabels(), directory::replace, core.threadPrefix() + "dns-labels");
+    DnsServer server;
+    try {
+      server =
+          DnsServer.start(
+              config.dns(),
+              catalogue,
+              () -> core.apply().view().auth().enabled(),
+              labels,
+              core.resources(),
+              core.threadPrefix() + "dns");
+    } catch (RuntimeException | LinkageError e) {
+      labels.close(); // otherwise the server does
+      throw e;
+    }
+    parts.push(new Part("closing the DNS server", server::close));
+    DnsMetrics.register(core.metrics(), server.meter());
+    return server;
+  }
+
+  private Logins startLogins(@Nullable JwtKeys tokenKeys, LongSupplier nowNs) {
+    Logins.Clocks clocks =
+        new Logins.Clocks(
+            core.hooks().tokenClock(nowNs, TimeUnit.NANOSECONDS),
+            core.hooks().tokenClock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS));
+    Logins logins =
+        Logins.start(
+            config.auth(), tokenKeys, core.resources(), core.raft(), readers, clocks, core.fatal());
+    core.metrics()
+        .gauge("mooring_logins_waiting", "Logins that wait for a computation.", logins::waiting);
+    return logins;
+  }
+
+  /** Returns the limits of client connections. */
+  private static ClientConnections.Settings connectionSettings(
+      NodeConfig config, Resources resources) {
+    NodeConfig.Keepalive keepalive = config.keepalive();
+    return new ClientConnections.Settings(
+        config.limits().maxConnections(),
+        ClientConnections.Settings.streamsOfHeap(resources),
+        keepalive.minTimeNs(),
+        keepalive.intervalNs(),
+        keepalive.timeoutNs());
+  }
+
+  private List<ClientListener> clientListeners() {
+    List<URI> http = config.urls().listenHttp();
+    List<ClientListener> listeners = new ArrayList<>();
+    for (List<URI> urls : ListenAddresses.byAddress(config.urls().listenClient())) {
+      listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC));
+    }
+    for (List<URI> urls : ListenAddresses.byAddress(http)) {
+      listeners.add(clientListener(urls, Traffic.HTTP));
+    }
+    return listeners;
+  }
+
+  /** Returns the listener for the URLs of one address: a plain one, a secure one, or both. */
+  private ClientListener clientListener(List<URI> urls, Traffic traffic) {
+    SocketAddress address = ListenAddresses.of(urls.get(0));
+    boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
+    boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
+    if (both) {
+      loops.acceptor().offer(new OptionalTls(loops.vertx(), address, core.tls().clients()));
+    }
+    return new ClientListener(
+        address,
+        traffic,
+        (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
+        core.resources().streamWindowBytes(),
+        secure ? core.tls().clients() : null,
+        both);
+  }
+
+  /**
+   * Publishes this member's name and client URLs to the cluster. Like etcd it repeats this until it
+   * succeeds: the quorum may be lost again at any moment.
+   */
+  private void publish() {
+    PublishMember attributes =
+        PublishMember.newBuilder()
+            .setId(core.info().memberId())
+            .setName(config.name())
+            .addAllClientUrls(config.urls().advertiseClient().stream().map(URI::toString).toList())
+            .build();
+    Command command = Command.newBuilder().setPublishMember(attributes).build();
+    while (!isPublished(command)) {
+      LOG.info("trying again to publish this member's name and client URLs");
+    }
+  }
+
+  private boolean isPublished(Command command) {
+    Outcome outcome;
+    try {
+      outcome =
+          Futures.await(
+              core.fatal().or(core.raft().propose(loops.caller(), command, Long.MAX_VALUE)),
+              "publishing this member");
+    } catch (EtcdException e) {
+      if (e.error() == EtcdError.STOPPED) {
+        throw e;
+      }
+      LOG.warn("this member's name and client URLs are not published yet: {}", e.getMessage());
+      return false;
+    }
+    if (outcome.refusal() != null) {
+      throw new StartException("publishing this member: " + outcome.refusal().text());
+    }
+    return true;
   }
 
   public MemberCore core() {
@@ -143,7 +361,7 @@ public final class RunningMember implements AutoCloseable {
 
   /** See {@link BackgroundTasks#skip}. */
   public Future<Boolean> skip(long ns) {
-    return tasks.skip(ns);
+    return Check.present(tasks, "not started").skip(ns);
   }
 
   /** Returns whether the member is deleting very many keys. */
@@ -155,7 +373,7 @@ public final class RunningMember implements AutoCloseable {
    * The bound client ports, in the order of the listen addresses; those for HTTP alone come last.
    */
   public List<Integer> clientPorts() {
-    return clients.ports();
+    return clientPorts;
   }
 
   /**
@@ -176,23 +394,25 @@ public final class RunningMember implements AutoCloseable {
     stop(() -> {});
   }
 
+  /** Failures here are only logged: the caller needs to know why the start has failed. */
+  private void undoStart() {
+    closeAll(core::abort);
+  }
+
   private void stop(Runnable handOver) {
-    if (closed) {
-      return;
+    if (!closed) {
+      closed = true;
+      closeAll(handOver).end();
     }
-    closed = true;
-    new CloseSequence()
-        .then(
-            "closing the client listeners",
-            () -> Futures.await(clients.stop(), "closing the client listeners"))
-        .then("ending the threads for logins", logins::close)
-        .then("closing the DNS server", dns == null ? () -> {} : dns::close)
-        .then("closing the catalogue", catalogue::close)
-        .then("closing the metrics listeners", closeMetrics)
-        .then("stopping the periodic tasks", stopBackground)
-        .then("transferring leadership", handOver)
-        .then("closing the member", () -> core.close(readers::close))
-        .end();
+  }
+
+  /** Closes the parts, ends this member's role in Raft as given, and closes the core. */
+  private CloseSequence closeAll(Runnable resign) {
+    CloseSequence closing = new CloseSequence();
+    parts.forEach(part -> closing.then(part.closing, part.close));
+    return closing
+        .then("giving up leadership", resign)
+        .then("closing the member", () -> core.close(readers::close));
   }
 
   /**

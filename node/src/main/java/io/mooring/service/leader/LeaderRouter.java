@@ -86,7 +86,8 @@ public final class LeaderRouter {
    * @param remote sends the request to another member; may be called several times, so the request
    *     must be safe to repeat
    */
-  public <T> Future<T> call(Loop loop, long deadlineNs, Supplier<Future<T>> local, RemoteCall<T> remote) {
+  public <T> Future<T> call(
+      Loop loop, long deadlineNs, Supplier<Future<T>> local, RemoteCall<T> remote) {
     return call(loop, deadlineNs, local, remote, false);
   }
 
