@@ -6,7 +6,9 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.net.grpc.StatusMapper;
+import io.mooring.net.web.ApiCall;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -16,6 +18,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The download of a backup: a user with the role root gets a {@link BackupTickets ticket}, and the
@@ -50,11 +53,13 @@ final class BackupRoutes {
                     .put(
                         "ticket",
                         tickets.issue(call.context().credentials(), parts.loop().nowNs()))));
-    api.download("backup", this::download);
+    // A link carries no token. The service checks the user of the ticket.
+    api.add("GET backup", Need.NOTHING, call -> download(api, call));
   }
 
-  private void download(ApiCall call, HttpServerResponse response) {
-    Credentials credentials = tickets.redeem(call.required("ticket"), parts.loop().nowNs());
+  private Future<@Nullable Buffer> download(ApiRoutes api, ApiCall call) {
+    Credentials credentials =
+        tickets.redeem(call.arguments().required("ticket"), parts.loop().nowNs());
     if (credentials == null) {
       throw NO_TICKET.exception();
     }
@@ -66,17 +71,20 @@ final class BackupRoutes {
         .snapshot(
             new CallContext(parts.loop(), CallContext.NO_DEADLINE, credentials, false),
             SnapshotRequest.getDefaultInstance(),
-            new Download(response, name));
+            new Download(api, call.routing().response(), name));
+    return Future.succeededFuture();
   }
 
   /** Writes the blobs of the messages as one response. */
   private static final class Download implements ReplyStream {
+    private final ApiRoutes api;
     private final HttpServerResponse response;
     private final String fileName;
     private Runnable onClose = () -> {};
     private boolean closed;
 
-    Download(HttpServerResponse response, String fileName) {
+    Download(ApiRoutes api, HttpServerResponse response, String fileName) {
+      this.api = api;
       this.response = response;
       this.fileName = fileName;
       closed = response.closed();
@@ -103,8 +111,7 @@ final class BackupRoutes {
         response
             .putHeader(HttpHeaders.CONTENT_TYPE, "application/octet-stream")
             .putHeader(HttpHeaders.CONTENT_LENGTH, Long.toString(length))
-            .putHeader(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=\"" + fileName + '"')
-            .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+            .putHeader(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=\"" + fileName + '"');
       }
       response.write(Buffer.buffer(message.getBlob().toByteArray())).onFailure(cause -> close());
     }
@@ -125,7 +132,7 @@ final class BackupRoutes {
       if (response.headWritten()) {
         response.reset();
       } else {
-        ApiRoutes.refuse(response, error);
+        api.refuse(response, error);
       }
       close();
     }

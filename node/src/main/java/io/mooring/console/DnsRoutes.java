@@ -4,7 +4,9 @@ import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.net.dns.DnsServer;
+import io.mooring.net.web.ApiCall;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -36,7 +38,7 @@ public final class DnsRoutes {
   }
 
   private Future<JsonObject> name(ApiCall call) {
-    String name = call.required("service");
+    String name = call.arguments().required("service");
     DnsServer server = dns;
     if (server == null) {
       return Future.succeededFuture(new JsonObject().put("enabled", false));

@@ -2,6 +2,7 @@ package io.mooring.console;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.lease.LeaseExpiry;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.raft.Consensus;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;

@@ -6,6 +6,8 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.auth.Caller;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
@@ -156,7 +158,7 @@ public final class Inquiries {
       return Future.failedFuture(OLDER_RELEASE.exception());
     }
     return access
-        .local(context, topic.need::access)
+        .local(context, () -> Access.need(topic.need))
         .compose(view -> topic.handler.answer(context, arguments));
   }
 

@@ -1,7 +1,10 @@
 package io.mooring.console;
 
 import com.google.protobuf.ByteString;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.net.web.ApiCall;
+import io.mooring.net.web.Arguments;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.function.Function;
@@ -30,20 +33,20 @@ final class KeyRoutes {
   }
 
   private Future<JsonObject> tree(ApiCall call) {
-    ByteString prefix = call.bytes("prefix");
-    ByteString from = call.bytes("from");
-    long revision = call.number("revision", 0);
+    ByteString prefix = call.arguments().bytes("prefix");
+    ByteString from = call.arguments().bytes("from");
+    long revision = call.arguments().number("revision", 0);
     return read(call, keys -> KeyTree.level(keys, prefix, from, keys.revision(revision)));
   }
 
   /** Counts the readable keys of a prefix, and tells what the user may do with it or with a key. */
   private Future<JsonObject> summary(ApiCall call) {
-    ByteString key = call.bytes("key");
+    ByteString key = call.arguments().bytes("key");
     KeyRange range =
         key.isEmpty()
-            ? KeyRange.ofPrefix(call.bytes("prefix"))
+            ? KeyRange.ofPrefix(call.arguments().bytes("prefix"))
             : KeyRange.of(key, ByteString.EMPTY);
-    long revision = call.number("revision", 0);
+    long revision = call.arguments().number("revision", 0);
     return read(
         call,
         keys -> {
@@ -59,28 +62,31 @@ final class KeyRoutes {
 
   private Future<JsonObject> search(ApiCall call) {
     KeySearch search =
-        new KeySearch(call.bytes("prefix"), call.bytes("text"), call.number("values", 0) != 0);
+        new KeySearch(
+            call.arguments().bytes("prefix"),
+            call.arguments().bytes("text"),
+            call.arguments().number("values", 0) != 0);
     if (search.text().size() > KeySearch.MAX_TEXT_BYTES) {
-      throw ApiCall.invalid(
+      throw Arguments.invalid(
           "the text of a search may have at most " + KeySearch.MAX_TEXT_BYTES + " bytes");
     }
-    ByteString from = call.bytes("from");
-    long revision = call.number("revision", 0);
+    ByteString from = call.arguments().bytes("from");
+    long revision = call.arguments().number("revision", 0);
     return read(call, keys -> search.run(keys, from, keys.revision(revision)));
   }
 
   private Future<JsonObject> history(ApiCall call) {
-    ByteString key = call.bytes("key");
+    ByteString key = call.arguments().bytes("key");
     if (key.isEmpty()) {
-      throw ApiCall.invalid("key is missing");
+      throw Arguments.invalid("key is missing");
     }
-    long from = call.number("from", 0);
+    long from = call.arguments().number("from", 0);
     return read(call, keys -> KeyHistory.versions(keys, key.toByteArray(), from));
   }
 
   private Future<JsonObject> changes(ApiCall call) {
-    ByteString prefix = call.bytes("prefix");
-    long after = call.number("after", 0);
+    ByteString prefix = call.arguments().bytes("prefix");
+    long after = call.arguments().number("after", 0);
     return read(call, keys -> KeyHistory.changes(keys, prefix, after));
   }
 

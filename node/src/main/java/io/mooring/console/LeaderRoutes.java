@@ -2,6 +2,9 @@ package io.mooring.console;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.machine.auth.Access.Need;
+import io.mooring.net.web.ApiCall;
+import io.mooring.net.web.Arguments;
 import io.mooring.service.MaintenanceService;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -44,9 +47,9 @@ final class LeaderRoutes {
   private Future<JsonObject> move(ApiCall call) {
     long to;
     try {
-      to = Long.parseUnsignedLong(call.required("to"), 16);
+      to = Long.parseUnsignedLong(call.arguments().required("to"), 16);
     } catch (NumberFormatException e) {
-      throw ApiCall.invalid("to must be the id of a member, in hexadecimal");
+      throw Arguments.invalid("to must be the id of a member, in hexadecimal");
     }
     long leaderId = parts.consensus().status().leaderId();
     if (leaderId == 0) {

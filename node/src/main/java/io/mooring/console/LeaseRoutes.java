@@ -3,8 +3,10 @@ package io.mooring.console;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
+import io.mooring.net.web.ApiCall;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -56,7 +58,7 @@ final class LeaseRoutes {
   /** Lists the leases that expire next; with a prefix, those of its keys. */
   private Future<JsonObject> list(ApiCall call) {
     CallContext context = call.context();
-    ByteString prefix = call.bytes("prefix");
+    ByteString prefix = call.arguments().bytes("prefix");
     return source
         .read(context, keys -> candidates(keys, prefix))
         .compose(
@@ -111,7 +113,7 @@ final class LeaseRoutes {
 
   private Future<JsonObject> one(ApiCall call) {
     CallContext context = call.context();
-    long id = call.number("id", 0);
+    long id = call.arguments().number("id", 0);
     return expiries
         .among(context, new long[] {id}, 1)
         .compose(times -> source.read(context, keys -> one(keys, id, times)));
@@ -134,8 +136,8 @@ final class LeaseRoutes {
   }
 
   private Future<JsonObject> locks(ApiCall call) {
-    ByteString prefix = call.bytes("prefix");
-    boolean numbered = call.number("numbered", 1) != 0;
+    ByteString prefix = call.arguments().bytes("prefix");
+    boolean numbered = call.arguments().number("numbered", 1) != 0;
     return withTimes(
         call.context(),
         keys -> LockQueues.list(keys, prefix, numbered),
@@ -143,7 +145,7 @@ final class LeaseRoutes {
   }
 
   private Future<JsonObject> lock(ApiCall call) {
-    ByteString name = call.bytes("name");
+    ByteString name = call.arguments().bytes("name");
     return withTimes(call.context(), keys -> LockQueues.one(keys, name), List::of);
   }
 

@@ -3,6 +3,7 @@ package io.mooring.console;
 import com.google.protobuf.ByteString;
 import io.mooring.diagnostics.SlowRequest;
 import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.watch.LaggingStream;
 import io.mooring.watch.WatchHub;

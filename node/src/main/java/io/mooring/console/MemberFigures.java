@@ -6,6 +6,7 @@ import io.mooring.base.Histogram;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.machine.View;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.peer.PeerMeter;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;

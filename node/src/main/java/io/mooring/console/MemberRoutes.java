@@ -5,6 +5,7 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;

@@ -3,6 +3,7 @@ package io.mooring.console;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.MemberInfo;
 import io.mooring.machine.View;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.vertx.core.json.JsonArray;

@@ -199,7 +199,8 @@ final class ClientApi {
                     catalogueStreams),
                 services.catalogueService(hub, own),
                 grpc.calls());
-    new CatalogueRoutes(loop, core.config().catalogue().enabled(), catalogueApi).addTo(router);
+    new CatalogueRoutes(loop, own.access(), core.config().catalogue().enabled(), catalogueApi)
+        .addTo(router);
     if (http.console()) {
       DnsRoutes names = new DnsRoutes(dns, catalogue, services.catalogueService(hub, own));
       new Console(

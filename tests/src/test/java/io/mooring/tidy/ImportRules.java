@@ -46,6 +46,7 @@ final class ImportRules {
 
       # serving clients
       console   net.catalogue
+      net.web
       net.http   net.gateway   net.dns
       net.grpc
       service

@@ -18,6 +18,7 @@ import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
+import io.mooring.net.web.Arguments;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;

@@ -10,6 +10,7 @@ import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.eventloop.Loop;
+import io.mooring.net.web.Arguments;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;

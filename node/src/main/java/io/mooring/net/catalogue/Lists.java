@@ -15,6 +15,7 @@ import io.mooring.catalogue.Status;
 import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.net.web.Arguments;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import it.unimi.dsi.fastutil.longs.LongSet;

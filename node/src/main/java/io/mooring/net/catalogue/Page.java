@@ -1,6 +1,7 @@
 package io.mooring.net.catalogue;
 
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.net.web.Arguments;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;

@@ -10,7 +10,9 @@ import io.vertx.core.net.HostAndPort;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,10 +42,17 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   private static final String ANY = "*";
 
   /**
-   * The console sends this header. A page of another site cannot: the browser would ask first, and
-   * {@link #allowPages} never permits it. So it proves the origin also where a proxy changes Host.
+   * The console sends this header. A page of another origin cannot: the browser would ask first,
+   * and {@link #allowPages} never permits it. So it proves that the page has the origin of the
+   * request, also where a proxy changes Host.
    */
   public static final String CONSOLE_HEADER = "Mooring-Console";
+
+  /** Marks a request in its routing context. */
+  private static final String OTHER_SITE = "other-site";
+
+  /** No web site can point these to a server of its choice. */
+  private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|.*:.*|localhost");
 
   private final Set<String> origins;
   private final Set<String> hosts;
@@ -62,7 +71,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   @Override
   public void handle(RoutingContext context) {
     HttpServerRequest request = context.request();
-    String host = hostName(request);
+    String host = hostName(request.authority());
     if (!request.isSSL() && !hosts.contains(ANY) && !hosts.contains(host)) {
       refuseHost(request, host);
       return;
@@ -72,18 +81,21 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     if (allowed) {
       allowPages(request.response(), origins.contains(ANY) ? ANY : String.valueOf(origin));
     }
+    boolean otherSite = isOtherSite(request);
+    if (otherSite) {
+      context.put(OTHER_SITE, true);
+    }
     if (request.method().equals(HttpMethod.OPTIONS)) {
       request.response().end();
-    } else if (!allowed && mayChange(request) && isFromOtherSite(request)) {
+    } else if (!allowed && mayChange(request) && otherSite) {
       refuseOrigin(request, String.valueOf(origin));
     } else {
       context.next();
     }
   }
 
-  /** Returns the host that the client wants to reach, without brackets around an IPv6 address. */
-  private static String hostName(HttpServerRequest request) {
-    HostAndPort authority = request.authority();
+  /** Returns a host without brackets around an IPv6 address. */
+  private static String hostName(@Nullable HostAndPort authority) {
     String host = authority == null ? "" : authority.host();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
@@ -106,8 +118,12 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     return !reads || request.getHeader(HttpHeaders.UPGRADE) != null;
   }
 
-  /** Whether a browser says that a page of another site has made a request. */
-  public static boolean isFromOtherSite(HttpServerRequest request) {
+  /** Whether the guard has found that a page of another site has made a request. */
+  public static boolean isFromOtherSite(RoutingContext context) {
+    return context.get(OTHER_SITE, false);
+  }
+
+  private boolean isOtherSite(HttpServerRequest request) {
     // Browsers send this to https and to localhost only. It is right even behind a proxy that
     // replaces the host name.
     String site = request.getHeader("Sec-Fetch-Site");
@@ -115,12 +131,31 @@ public final class BrowserGuard implements Handler<RoutingContext> {
       return !site.equals("same-origin") && !site.equals("none");
     }
     String origin = request.getHeader(HttpHeaders.ORIGIN);
-    if (origin == null || request.getHeader(CONSOLE_HEADER) != null) {
+    if (origin == null
+        || (request.getHeader(CONSOLE_HEADER) != null && isOwnName(origin, request))) {
       return false;
     }
     HostAndPort here = request.authority();
     String scheme = origin.substring(0, Math.max(0, origin.indexOf("://")));
     return here == null || !normal(scheme + "://" + here).equals(normal(origin));
+  }
+
+  /**
+   * Whether the host of an origin stands for this server. A site that points its own name to a
+   * proxy may send {@link #CONSOLE_HEADER}, too. If the proxy replaces that name in Host, the check
+   * of Host has not seen it, and so it must be listed.
+   */
+  private boolean isOwnName(String origin, HttpServerRequest request) {
+    int start = origin.indexOf("://");
+    HostAndPort page =
+        start < 0 ? null : HostAndPort.parseAuthority(origin.substring(start + 3), -1);
+    if (page == null) {
+      return false;
+    }
+    String name = hostName(page);
+    return name.equalsIgnoreCase(hostName(request.authority()))
+        || hosts.contains(name)
+        || ADDRESS.matcher(name).matches();
   }
 
   /** Returns an origin in lower case and without the port that its scheme implies. */
@@ -161,7 +196,8 @@ public final class BrowserGuard implements Handler<RoutingContext> {
                     "mooring: pages of "
                         + origin
                         + " may not call this server; see --cors. If that is the address of a"
-                        + " proxy, it must pass on the header Host with its port")
+                        + " proxy, it must pass on the header Host with its port, or its"
+                        + " name must be in --host-whitelist")
                 .toBuffer());
   }
 }

@@ -6,8 +6,10 @@ import io.mooring.api.testing.Covers;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -44,7 +46,7 @@ class BrowserGuardTest {
 
   private String send(String method, String... headers) {
     String head = method + " /v3/kv/put HTTP/1.1\r\n" + String.join("\r\n", headers);
-    try (Socket socket = new Socket("127.0.0.1", port)) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(20_000);
       socket
           .getOutputStream()
@@ -109,6 +111,21 @@ class BrowserGuardTest {
     String asking = "Access-Control-Request-Headers: mooring-console";
     assertThat(send("OPTIONS", HOST, "Origin: https://evil.example", asking))
         .contains("access-control-allow-headers: accept, content-type, authorization\r\n");
+  }
+
+  @Test
+  @Covers("X16")
+  void aProxyThatReplacesTheHostHidesNoRebinding() {
+    String console = "Mooring-Console: 1";
+    for (String listed : List.of("*", "kv.example")) {
+      serve(Set.of(), Set.of(listed, "proxy.example"));
+      assertRefused("Origin: http://evil.example:8080", console);
+      assertRefused("Origin: http://10.0.0.1.evil.example", console);
+      assertRefused("Origin: null", console);
+      for (String own : List.of("proxy.example:8080", "10.0.0.1", "[fd00::1]:8080")) {
+        assertThat(send("POST", HOST, "Origin: http://" + own, console)).as(own).endsWith("passed");
+      }
+    }
   }
 
   @Test
