@@ -137,6 +137,6 @@ public final class Cluster {
    *     be written
    */
   public CompletableFuture<Long> saveSnapshot(Path file, Duration timeout) {
-    return SnapshotDownload.start(transport, file, timeout);
+    return SnapshotDownload.save(transport, file, timeout);
   }
 }

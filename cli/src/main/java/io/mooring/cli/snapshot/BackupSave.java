@@ -1,69 +1,55 @@
 package io.mooring.cli.snapshot;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.SnapshotRequest;
-import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.api.etcdserverpb.StatusRequest;
-import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Rpc;
-import io.mooring.client.internal.Stream;
+import io.mooring.client.internal.SnapshotDownload;
 import io.mooring.member.bootstrap.RemoteCluster;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.security.DigestException;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a snapshot of a running member of Mooring or etcd.
- *
- * <p>The file gets its name when it is complete, has the right digest and is on the disk. Until
- * then it has a name of its own that ends with {@code .part}. So a backup job never finds half a
- * snapshot, and two commands may save to the same file.
+ * Stores a snapshot of a running member of Mooring or etcd. The client's {@link SnapshotDownload}
+ * writes the file; this class shows the progress, and gives up a member that is silent.
  */
-final class BackupSave implements Stream.Observer<SnapshotResponse> {
+final class BackupSave {
 
-  /** Messages of 32 KiB that may wait to be written. */
-  private static final int AHEAD = 64;
-
-  /** While the member prepares the snapshot, the user sees that so many times in that time. */
+  /** Notes that the member prepares the snapshot, within one period of allowed silence. */
   private static final int NOTES = 12;
 
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
   private static final int MIB = 1 << 20;
 
-  /** What the member has sent: a message, or the end with its reason. */
-  private record Event(@Nullable SnapshotResponse message, @Nullable MooringException failure) {}
-
-  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-  private final MessageDigest digest = newDigest();
+  private final Path file;
   private final RemoteCluster connection;
   private final PrintStream err;
   private final Duration silence;
-  private volatile @Nullable Stream<?, ?> stream;
-  private long fileBytes;
+  private final SnapshotDownload download;
 
-  private BackupSave(RemoteCluster connection, PrintStream err, Duration silence) {
+  /** Gets a permit for each message, and for the end. */
+  private final Semaphore activity = new Semaphore(0);
+
+  private volatile boolean receiving;
+  private long shownNs = System.nanoTime();
+
+  private BackupSave(Path file, RemoteCluster connection, PrintStream err, Duration silence) {
+    this.file = file;
     this.connection = connection;
     this.err = err;
     this.silence = silence;
+    download = new SnapshotDownload(connection.transport(), file, this::onWritten);
   }
 
   /**
@@ -82,22 +68,16 @@ final class BackupSave implements Stream.Observer<SnapshotResponse> {
     if (!Files.isDirectory(file.getParent())) {
       throw new StartException("snapshot save: " + file.getParent() + ": no such directory");
     }
-    Path part = file.resolveSibling(file.getFileName() + "." + UUID.randomUUID() + ".part");
-    Thread interrupted = new Thread(() -> deleteQuietly(part), "remove-part");
+    // Nothing limits the time until the first message, because the member may read a large store
+    // for many minutes. Other calls show whether there is a member at all, and still is.
+    connection.await(connection.client().cluster().status());
+    BackupSave save = new BackupSave(file, connection, err, silence);
+    Thread interrupted = new Thread(save::removePart, "remove-part");
     Runtime.getRuntime().addShutdownHook(interrupted);
     try {
-      BackupSave save = new BackupSave(connection, err, silence);
-      save.store(save.request(), part);
-      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-      try (FileChannel directory = FileChannel.open(file.getParent())) {
-        directory.force(true);
-      }
-      out.printf("saved %s: %.1f MiB%n", file, save.fileBytes / (double) MIB);
-    } catch (IOException e) {
-      throw new StartException(
-          "snapshot save: " + file + ": " + e.getClass().getSimpleName() + " " + e.getMessage());
+      out.printf("saved %s: %.1f MiB%n", file, save.store() / (double) MIB);
     } finally {
-      deleteQuietly(part);
+      save.removePart();
       removeHook(interrupted);
     }
   }
@@ -110,37 +90,48 @@ final class BackupSave implements Stream.Observer<SnapshotResponse> {
     }
   }
 
-  private static void deleteQuietly(Path part) {
+  private void removePart() {
+    download.cancel().join();
+  }
+
+  /** Returns the size of the file. */
+  private long store() {
+    CompletableFuture<Long> size = download.start();
+    var unused = size.whenComplete((bytes, error) -> activity.release());
     try {
-      Files.deleteIfExists(part);
-    } catch (IOException e) {
-      // The failure of the command itself is what the user needs to see.
+      while (!size.isDone()) {
+        awaitActivity();
+      }
+      return size.get();
+    } catch (ExecutionException e) {
+      throw new StartException("snapshot save: " + explain(e.getCause()));
+    } catch (InterruptedException e) {
+      throw new StartException("interrupted");
     }
   }
 
-  /**
-   * Begins the call. The member's messages arrive in the queue, no more than fit.
-   *
-   * <p>Nothing limits the time until the first one, because the member may read a large store for
-   * many minutes before. Other calls show whether there is a member at all, and still is.
-   */
-  private Stream<?, ?> request() {
-    connection.await(connection.client().cluster().status());
-    return connection.transport().stream(Rpc.SNAPSHOT, SnapshotRequest.getDefaultInstance(), this);
-  }
-
-  @Override
-  public void onMessage(SnapshotResponse message) {
-    events.add(new Event(message, null));
-    Stream<?, ?> known = stream;
-    if (known != null && events.size() >= AHEAD) {
-      known.pause();
+  private void onWritten(long fileBytes, long remainingBytes) {
+    receiving = true;
+    activity.release();
+    if (System.nanoTime() - shownNs >= PROGRESS_NS) {
+      shownNs = System.nanoTime();
+      err.printf("%d of %d MiB%n", fileBytes / MIB, (fileBytes + remainingBytes) / MIB);
     }
   }
 
-  @Override
-  public void onEnd(@Nullable MooringException failure) {
-    events.add(new Event(null, failure));
+  private void awaitActivity() throws InterruptedException {
+    long sliceNs = silence.toNanos() / NOTES;
+    for (int waited = 1;
+        !activity.tryAcquire(sliceNs, TimeUnit.NANOSECONDS) && !download.isWriting();
+        waited++) {
+      if (waited % NOTES == 0 && (receiving || !responds())) {
+        throw new StartException(
+            "snapshot save: the member has sent nothing for " + silence.toSeconds() + " s");
+      }
+      if (!receiving) {
+        err.println("the member prepares the snapshot");
+      }
+    }
   }
 
   /** Whether the member answers another call, be it with a refusal. */
@@ -156,68 +147,19 @@ final class BackupSave implements Stream.Observer<SnapshotResponse> {
     }
   }
 
-  /** Writes the file. The last message is the digest of all others. */
-  private void store(Stream<?, ?> from, Path part) throws IOException {
-    stream = from;
-    try (FileChannel to =
-        FileChannel.open(
-            part,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            OwnerOnly.FILE)) {
-      ByteString last = ByteString.EMPTY;
-      long shownNs = System.nanoTime();
-      for (SnapshotResponse message = next(); message != null; message = next()) {
-        digest.update(last.asReadOnlyByteBuffer());
-        last = message.getBlob();
-        for (ByteBuffer bytes = last.asReadOnlyByteBuffer(); bytes.hasRemaining(); ) {
-          fileBytes += to.write(bytes);
-        }
-        if (System.nanoTime() - shownNs >= PROGRESS_NS) {
-          shownNs = System.nanoTime();
-          long total = fileBytes + message.getRemainingBytes();
-          err.printf("%d of %d MiB%n", fileBytes / MIB, total / MIB);
-        }
-        if (events.size() <= AHEAD / 2) {
-          from.resume();
-        }
-      }
-      if (!Arrays.equals(digest.digest(), last.toByteArray())) {
-        throw new StartException("snapshot save: the snapshot arrived incomplete or damaged");
-      }
-      to.force(true);
+  private String explain(@Nullable Throwable failure) {
+    if (failure instanceof UncheckedIOException e && e.getCause() != null) {
+      return file
+          + ": "
+          + e.getCause().getClass().getSimpleName()
+          + " "
+          + e.getCause().getMessage();
     }
-  }
-
-  /** Waits for the next message; null at the end. */
-  private @Nullable SnapshotResponse next() {
-    try {
-      Event event = null;
-      for (int waited = 0; event == null; waited++) {
-        boolean limit = waited > 0 && waited % NOTES == 0;
-        if (limit && (fileBytes > 0 || !responds())) {
-          throw new StartException(
-              "snapshot save: the member has sent nothing for " + silence.toSeconds() + " s");
-        }
-        if (waited > 0 && fileBytes == 0) {
-          err.println("the member prepares the snapshot");
-        }
-        event = events.poll(silence.toNanos() / NOTES, TimeUnit.NANOSECONDS);
-      }
-      if (event.failure != null) {
-        throw new StartException(
-            "snapshot save: " + connection.explain(event.failure).getMessage());
-      }
-      return event.message;
-    } catch (InterruptedException e) {
-      throw new StartException("interrupted");
+    if (failure instanceof MooringException e) {
+      return e.getCause() instanceof DigestException
+          ? "the snapshot arrived incomplete or damaged"
+          : String.valueOf(connection.explain(e).getMessage());
     }
-  }
-
-  private static MessageDigest newDigest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java platform has SHA-256", e);
-    }
+    return String.valueOf(failure);
   }
 }

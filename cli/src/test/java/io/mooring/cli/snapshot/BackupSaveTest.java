@@ -122,6 +122,28 @@ class BackupSaveTest {
     assertThat(directory).isEmptyDirectory();
   }
 
+  @Test
+  void aDamagedSnapshotLeavesNoFile() throws Exception {
+    CompletableFuture<Void> saved = save(Duration.ofMinutes(2));
+    Snapshot snapshot = snapshots.poll(20, TimeUnit.SECONDS);
+    snapshot.sendPages();
+    snapshot.sendPages();
+    snapshot.finish();
+    assertThatThrownBy(() -> saved.get(20, TimeUnit.SECONDS))
+        .hasCauseInstanceOf(StartException.class)
+        .hasMessageEndingWith("snapshot save: the snapshot arrived incomplete or damaged");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aFileThatCannotBeWrittenIsReportedBeforeTheMemberPreparesASnapshot() {
+    Path file = directory.resolve("x".repeat(300));
+    assertThatThrownBy(() -> run(file, Duration.ofMinutes(2)))
+        .isInstanceOf(StartException.class)
+        .hasMessageStartingWith("snapshot save: " + file + ": FileSystemException ");
+    assertThat(snapshots).isEmpty();
+  }
+
   /** Each of them writes a whole file, and the last one gets the name. */
   @Test
   @Tag("long")

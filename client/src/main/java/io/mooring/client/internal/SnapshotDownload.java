@@ -12,38 +12,56 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a snapshot to a temporary file, and renames that when it is whole. The stream's last
- * message is the SHA-256 of all before it. The file is written in a mailbox, and the stream waits
- * for each write.
+ * Writes a snapshot to a file whose name ends with {@code .part}, and renames that when it is
+ * complete and synced. So nobody finds half a snapshot, and two downloads may have the same target.
+ * The stream's last message is the SHA-256 of all before it. The file is written in a mailbox.
  */
 public final class SnapshotDownload implements Stream.Observer<SnapshotResponse> {
 
-  private final Transport transport;
-  private final Path file;
-  private final Mailbox mailbox;
-  private final MessageDigest digest;
-  private final CompletableFuture<Long> result = new CompletableFuture<>();
-  private final Stream<SnapshotRequest, SnapshotResponse> stream;
-  private @Nullable Path temporary;
-  private @Nullable FileChannel channel;
-  private byte[] last = new byte[0];
+  /** Is called on a callback thread, after each message has been written. */
+  public interface Progress {
+    void onWritten(long fileBytes, long remainingBytes);
+  }
 
   private interface Step {
     void run() throws IOException;
   }
 
-  private SnapshotDownload(Transport transport, Path file) {
+  /** Messages of 32 KiB that may wait to be written. */
+  private static final int MAX_BACKLOG = 64;
+
+  private final Transport transport;
+  private final Path file;
+  private final Progress progress;
+  private final Mailbox mailbox;
+  private final MessageDigest digest;
+  private final CompletableFuture<Long> result = new CompletableFuture<>();
+  private final Stream<SnapshotRequest, SnapshotResponse> stream;
+  private final AtomicInteger backlog = new AtomicInteger();
+  private @Nullable Path temporary;
+  private @Nullable FileChannel channel;
+  private byte[] last = new byte[0];
+  private long fileBytes;
+  private boolean discarded;
+
+  /** Prepares a download, which has no time limit. */
+  public SnapshotDownload(Transport transport, Path file, Progress progress) {
     this.transport = transport;
     this.file = file.toAbsolutePath();
+    this.progress = progress;
     mailbox = transport.newMailbox();
     stream = new Stream<>(Rpc.SNAPSHOT, SnapshotRequest.getDefaultInstance(), this);
+    stream.bind(transport);
     try {
       digest = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
@@ -51,72 +69,102 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     }
   }
 
-  /** Returns a future for the size of the file. */
-  public static CompletableFuture<Long> start(Transport transport, Path file, Duration timeout) {
+  /** Downloads within a time. Returns the application's future, whose end cancels the download. */
+  public static CompletableFuture<Long> save(Transport transport, Path file, Duration timeout) {
     long timeoutNs = Settings.nanos("the timeout", timeout);
-    SnapshotDownload download = new SnapshotDownload(transport, file);
+    SnapshotDownload download = new SnapshotDownload(transport, file, (written, remaining) -> {});
     return transport.start(
         caller ->
-            transport.loop.execute(() -> download.begin(timeoutNs, caller))
-                ? download.result
+            transport.loop.execute(() -> download.limit(timeoutNs, caller))
+                ? download.start()
                 : CompletableFuture.failedFuture(Transport.closedError()));
   }
 
-  private void begin(long timeoutNs, CompletableFuture<?> caller) {
-    Runnable cancel =
+  private void limit(long timeoutNs, CompletableFuture<?> caller) {
+    Runnable cancelTimer =
         transport.loop.schedule(
             timeoutNs,
             () ->
                 stream.fail(
                     new MooringException(Reason.UNAVAILABLE, "the download has timed out")));
-    var unused = result.whenComplete((size, error) -> cancel.run());
-    transport.submit(stream);
-    var unusedCancel =
-        caller.whenComplete((size, error) -> perform(() -> fail(Transport.cancelledError())));
+    var unused =
+        caller.whenComplete(
+            (size, error) -> {
+              cancelTimer.run();
+              var unusedRemoval = cancel();
+            });
+  }
+
+  /**
+   * Creates the temporary file, and then asks for the snapshot.
+   *
+   * @return the size of the file. It fails with an {@link UncheckedIOException}, or with a {@link
+   *     MooringException}, whose cause is a {@link DigestException} if the checksum is wrong.
+   */
+  public CompletableFuture<Long> start() {
+    perform(
+        () -> {
+          temporary = Files.createTempFile(file.getParent(), file.getFileName() + ".", ".part");
+          channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
+          if (!transport.loop.execute(() -> transport.submit(stream))) {
+            throw Transport.closedError();
+          }
+        });
+    return result;
+  }
+
+  /** Whether it waits for the disk, and not for the member. */
+  public boolean isWriting() {
+    return backlog.get() > 0;
+  }
+
+  /**
+   * Stops an unfinished download, whose future then never completes. The returned one does when the
+   * temporary file is gone.
+   */
+  public CompletableFuture<Void> cancel() {
+    perform(this::discard);
+    return mailbox.drained();
   }
 
   @Override
   public void onMessage(SnapshotResponse chunk) {
-    stream.pause();
+    if (backlog.incrementAndGet() >= MAX_BACKLOG) {
+      stream.pause();
+    }
     perform(
         () -> {
           digest.update(last);
           last = chunk.getBlob().toByteArray();
-          FileChannel out = open();
           for (ByteBuffer bytes = ByteBuffer.wrap(last); bytes.hasRemaining(); ) {
-            out.write(bytes);
+            fileBytes += Objects.requireNonNull(channel).write(bytes);
           }
-          stream.resume();
+          progress.onWritten(fileBytes, chunk.getRemainingBytes());
+          if (backlog.decrementAndGet() == MAX_BACKLOG / 2) {
+            stream.resume();
+          }
         });
   }
 
   @Override
   public void onEnd(@Nullable MooringException error) {
+    backlog.incrementAndGet();
     perform(
         () -> {
           if (error != null) {
             throw error;
           }
           if (!MessageDigest.isEqual(digest.digest(), last)) {
-            throw new MooringException(Reason.UNAVAILABLE, "the snapshot's checksum is wrong");
+            throw new MooringException(
+                Reason.UNAVAILABLE, "the snapshot's checksum is wrong", new DigestException());
           }
-          long size;
-          try (FileChannel out = open()) {
+          try (FileChannel out = Objects.requireNonNull(channel)) {
             out.force(true);
-            size = out.size();
           }
           Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
           syncDirectory();
-          result.complete(size);
+          result.complete(fileBytes);
         });
-  }
-
-  private FileChannel open() throws IOException {
-    if (channel == null) {
-      temporary = Files.createTempFile(file.getParent(), ".snapshot", ".part");
-      channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
-    }
-    return channel;
   }
 
   private void syncDirectory() throws IOException {
@@ -132,7 +180,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     mailbox.execute(
         () -> {
           try {
-            if (!result.isDone()) {
+            if (!discarded && !result.isDone()) {
               step.run();
             }
           } catch (IOException e) {
@@ -144,17 +192,22 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   }
 
   private void fail(RuntimeException error) {
-    stream.cancel();
     try {
-      if (channel != null) {
-        channel.close();
-      }
-      if (temporary != null) {
-        Files.deleteIfExists(temporary);
-      }
+      discard();
     } catch (IOException e) {
       error.addSuppressed(e);
     }
     result.completeExceptionally(error);
+  }
+
+  private void discard() throws IOException {
+    discarded = true;
+    stream.cancel();
+    if (channel != null) {
+      channel.close();
+    }
+    if (temporary != null) {
+      Files.deleteIfExists(temporary);
+    }
   }
 }
