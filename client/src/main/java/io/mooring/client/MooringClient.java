@@ -4,7 +4,6 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.ExactlyOnce;
-import io.mooring.client.internal.Internals;
 import io.mooring.client.internal.LeaseKeeper;
 import io.mooring.client.internal.Rpc;
 import io.mooring.client.internal.Settings;
@@ -37,10 +36,6 @@ import java.util.function.Function;
  * they may block. See {@link ClientBuilder#executor}.
  */
 public final class MooringClient implements AutoCloseable {
-
-  static {
-    Internals.register(MooringClient::transport, builder -> builder.settings);
-  }
 
   private final Transport transport;
   private final Watches watches;

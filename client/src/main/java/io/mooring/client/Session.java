@@ -34,6 +34,23 @@ public final class Session implements AutoCloseable {
     public boolean isFinal() {
       return this == LOST || this == CLOSED;
     }
+
+    private static State of(KeptLease.State state) {
+      return switch (state) {
+        case ACTIVE -> ACTIVE;
+        case SUSPENDED -> SUSPENDED;
+        case LOST -> LOST;
+        case CLOSED -> CLOSED;
+      };
+    }
+  }
+
+  /** A record, so that it is found again by the listener that it wraps. */
+  private record LeaseListener(Consumer<State> listener) implements Consumer<KeptLease.State> {
+    @Override
+    public void accept(KeptLease.State state) {
+      listener.accept(State.of(state));
+    }
   }
 
   private final KeptLease lease;
@@ -54,7 +71,7 @@ public final class Session implements AutoCloseable {
 
   /** Returns the state. It reads the clock, so it is right even just after a pause of the JVM. */
   public State state() {
-    return lease.state();
+    return State.of(lease.state());
   }
 
   /**
@@ -62,17 +79,17 @@ public final class Session implements AutoCloseable {
    * listener that lags skips to the newest state. What it throws is logged.
    */
   public void addListener(Consumer<State> listener) {
-    lease.addListener(Objects.requireNonNull(listener, "listener"));
+    lease.addListener(new LeaseListener(Objects.requireNonNull(listener, "listener")));
   }
 
   /** Removes a listener. At most one more call of it may be under way. */
   public void removeListener(Consumer<State> listener) {
-    lease.removeListener(listener);
+    lease.removeListener(new LeaseListener(listener));
   }
 
   /** Returns a future for the final state. It never fails. */
   public CompletableFuture<State> ended() {
-    return lease.ended();
+    return lease.ended().thenApply(State::of);
   }
 
   /**

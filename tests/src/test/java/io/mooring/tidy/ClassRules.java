@@ -77,6 +77,13 @@ final class ClassRules {
               "an engine needs neither protobuf nor Vert.x",
               ".api.storage.. .storage..",
               "com.google.protobuf.. io.vertx.."),
+          new Rule(
+              "the client's machinery knows nothing of its API but the exception",
+              ".client.internal",
+              ".client.internal.Internals",
+              ".client",
+              ".client.MooringException"),
+          Rule.never("the client needs no back door", ".client", ".client.internal.Internals"),
           Rule.only(
               "the checks judge recorded calls, whatever server answered them",
               ".check",

@@ -1,6 +1,5 @@
 package io.mooring.client.internal;
 
-import io.mooring.client.Session.State;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +16,18 @@ import org.jspecify.annotations.Nullable;
  * for the event loop.
  */
 public final class KeptLease {
+
+  /** The states of a session, whose public class describes them. */
+  public enum State {
+    ACTIVE,
+    SUSPENDED,
+    LOST,
+    CLOSED;
+
+    boolean isFinal() {
+      return this == LOST || this == CLOSED;
+    }
+  }
 
   /** The loss is reported earlier by this share of the TTL, for late timers and drifting clocks. */
   private static final int MARGIN_DIVISOR = 50;
