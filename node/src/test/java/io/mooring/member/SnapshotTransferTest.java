@@ -10,7 +10,6 @@ import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.mooring.machine.View;
-import io.mooring.peer.FreezableProxy;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerCluster;
 import io.mooring.peer.PeerConfig;
@@ -19,6 +18,8 @@ import io.mooring.peer.PeerMeter.SnapshotMeter;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.simulated.ConfigBuilder;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -204,22 +205,23 @@ class SnapshotTransferTest {
   void aSnapshotIsResumedAfterBrokenConnections(String engine) throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, engine);
-    FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.peer.url());
-    one.peer.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
-    one.fill(9, 300, 100_000);
-    DamagedSource source = new DamagedSource(one.source(), null);
-    source.beforeChunk =
-        number -> {
-          if (number % 100 == 0) {
-            proxy.unfreeze(); // closes its connections
-          }
-        };
-    one.sendTo(two, source);
-    await().until(() -> one.ended.get() == 1);
-    assertThat(two.content()).isEqualTo(one.content());
-    assertThat(meter(two, 1).snapshotsReceived().failed()).isPositive();
-    assertCounted(meter(one, 2).snapshotsSent());
-    assertThat(meter(one, 2).snapshotsSent().bytes() - source.bytes.get()).isLessThan(9_000_000);
+    try (TcpProxy proxy = new TcpProxy(two.peer.url().getPort(), new Link())) {
+      one.peer.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
+      one.fill(9, 300, 100_000);
+      DamagedSource source = new DamagedSource(one.source(), null);
+      source.beforeChunk =
+          number -> {
+            if (number % 100 == 0) {
+              proxy.reset(route -> true);
+            }
+          };
+      one.sendTo(two, source);
+      await().until(() -> one.ended.get() == 1);
+      assertThat(two.content()).isEqualTo(one.content());
+      assertThat(meter(two, 1).snapshotsReceived().failed()).isPositive();
+      assertCounted(meter(one, 2).snapshotsSent());
+      assertThat(meter(one, 2).snapshotsSent().bytes() - source.bytes.get()).isLessThan(9_000_000);
+    }
   }
 
   @Test

@@ -8,6 +8,8 @@ import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.simulated.ConfigBuilder;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
@@ -100,12 +103,17 @@ class PeerNamesTest {
   void requestsLeaveAConnectionThatIsSilent() {
     useShortConnectTimeout();
     Peer one = cluster.member(1, NOWHERE);
-    FreezableProxy proxy = new FreezableProxy(cluster.vertx, cluster.member(2).url());
-    cluster.hosts.set("two.test", "127.0.0.1");
-    list(one, "http://two.test", proxy.url());
-    await().untilAsserted(() -> PeerCluster.await(ask(one, 20 * SECOND_NS)));
-    proxy.freezeOpenConnections();
-    await().untilAsserted(() -> PeerCluster.await(ask(one, SECOND_NS / 2)));
+    AtomicReference<Link> link = new AtomicReference<>(new Link());
+    try (TcpProxy proxy =
+        new TcpProxy(
+            cluster.member(2).url().getPort(),
+            accepted -> new TcpProxy.Route(link.get(), link.get()))) {
+      cluster.hosts.set("two.test", "127.0.0.1");
+      list(one, "http://two.test", proxy.url());
+      await().untilAsserted(() -> PeerCluster.await(ask(one, 20 * SECOND_NS)));
+      link.getAndSet(new Link()).drop(); // new connections work
+      await().untilAsserted(() -> PeerCluster.await(ask(one, SECOND_NS / 2)));
+    }
   }
 
   @ParameterizedTest

@@ -13,6 +13,8 @@ import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
 import java.net.URI;
 import java.time.Duration;
@@ -298,14 +300,17 @@ class PeerNetworkTest {
   void aLinkReconnectsWhenTheMemberIsSilent() {
     Peer one = cluster.member(1, NOWHERE);
     Peer two = cluster.member(2);
-    FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.url());
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
-    await().until(() -> one.network.connectedForNs(2) >= 0);
-    proxy.freeze();
-    await().until(() -> one.unreachable.contains(2L));
-    assertThat(one.network.connectedForNs(2)).isNegative();
-    proxy.unfreeze();
-    await().until(() -> one.network.connectedForNs(2) >= 0);
+    Link link = new Link();
+    try (TcpProxy proxy = new TcpProxy(two.url().getPort(), link)) {
+      one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
+      await().until(() -> one.network.connectedForNs(2) >= 0);
+      link.drop();
+      await().until(() -> one.unreachable.contains(2L));
+      assertThat(one.network.connectedForNs(2)).isNegative();
+      link.heal();
+      proxy.reset(route -> true);
+      await().until(() -> one.network.connectedForNs(2) >= 0);
+    }
   }
 
   /** Otherwise every crash of a machine and every partition would leave one more open stream. */
@@ -314,18 +319,21 @@ class PeerNetworkTest {
   void theStreamOfAVanishedMemberIsClosed() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.url());
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
-    await().until(() -> one.network.connectedForNs(2) >= 0);
-    await()
-        .during(Duration.ofNanos(PeerCluster.CONFIG.streamTimeoutNs() + SECOND_NS / 2))
-        .until(() -> one.unreachable.isEmpty()); // an idle stream is kept alive by pings alone
-    proxy.freeze();
-    await().until(() -> proxy.connectionsClosedByTarget() > 0);
-    proxy.unfreeze();
-    await().until(() -> one.network.connectedForNs(2) >= 0);
-    one.send(new Message.TimeoutNow(1, 2, 3));
-    await().until(() -> two.received.contains(new Message.TimeoutNow(1, 2, 3)));
+    Link link = new Link();
+    try (TcpProxy proxy = new TcpProxy(two.url().getPort(), link)) {
+      one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
+      await().until(() -> one.network.connectedForNs(2) >= 0);
+      await()
+          .during(Duration.ofNanos(PeerCluster.CONFIG.streamTimeoutNs() + SECOND_NS / 2))
+          .until(() -> one.unreachable.isEmpty()); // an idle stream is kept alive by pings alone
+      link.drop();
+      await().until(() -> proxy.droppedServerCloses() > 0);
+      link.heal();
+      proxy.reset(route -> true);
+      await().until(() -> one.network.connectedForNs(2) >= 0);
+      one.send(new Message.TimeoutNow(1, 2, 3));
+      await().until(() -> two.received.contains(new Message.TimeoutNow(1, 2, 3)));
+    }
   }
 
   @Test
@@ -333,30 +341,31 @@ class PeerNetworkTest {
   void onlyAMemberWhoseProcessEndedSeemsDown() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.url());
-    two.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), NONE));
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), NONE));
-    connected(one, two);
-    for (int i = 0; i < 3; i++) {
-      one.unreachable.clear();
-      proxy.unfreeze(); // closes the connections, and accepts new ones
-      await().until(() -> one.unreachable.contains(2L));
+    try (TcpProxy proxy = new TcpProxy(two.url().getPort(), new Link())) {
+      two.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), NONE));
+      one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), NONE));
       connected(one, two);
+      for (int i = 0; i < 3; i++) {
+        one.unreachable.clear();
+        proxy.reset(route -> true);
+        await().until(() -> one.unreachable.contains(2L));
+        connected(one, two);
+      }
+      assertThat(one.down).as("behind a proxy that closes connections").isEmpty();
+
+      one.network.update(new PeerAddresses(Map.of(), Set.of(2L)));
+      one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
+      connected(one, two);
+      one.unreachable.clear();
+      two.stopListening();
+      await().during(Duration.ofMillis(300)).until(() -> one.unreachable.contains(2L));
+      assertThat(one.down).as("refuses connections, but still sends").isEmpty();
+      two.listen();
+      connected(one, two);
+
+      two.close();
+      await().until(() -> one.down.contains(2L));
     }
-    assertThat(one.down).as("behind a proxy that closes connections").isEmpty();
-
-    one.network.update(new PeerAddresses(Map.of(), Set.of(2L)));
-    one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
-    connected(one, two);
-    one.unreachable.clear();
-    two.stopListening();
-    await().during(Duration.ofMillis(300)).until(() -> one.unreachable.contains(2L));
-    assertThat(one.down).as("refuses connections, but still sends").isEmpty();
-    two.listen();
-    connected(one, two);
-
-    two.close();
-    await().until(() -> one.down.contains(2L));
   }
 
   /** A copied data directory, started elsewhere with any addresses, has the id of the original. */

@@ -14,6 +14,8 @@ import io.mooring.peer.PeerMeter.SnapshotMeter;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -47,12 +49,14 @@ class SnapshotStreamTest {
   @Tag("long")
   void theSnapshotOfAVanishedSenderIsAbandoned() {
     StuckSink sink = receive(0);
-    FreezableProxy proxy = new FreezableProxy(cluster.vertx, two.url());
-    connect(one, proxy.url());
-    one.network.sendSnapshot(2, 3, new Endless(), () -> {});
-    await().until(() -> sink.chunks.get() > 0);
-    proxy.freeze();
-    await().until(() -> sink.abandoned.get() == 1);
+    Link link = new Link();
+    try (TcpProxy proxy = new TcpProxy(two.url().getPort(), link)) {
+      connect(one, proxy.url());
+      one.network.sendSnapshot(2, 3, new Endless(), () -> {});
+      await().until(() -> sink.chunks.get() > 0);
+      link.drop();
+      await().until(() -> sink.abandoned.get() == 1);
+    }
   }
 
   @Test

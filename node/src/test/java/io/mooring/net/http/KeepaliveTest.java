@@ -14,10 +14,10 @@ import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.net.grpc.RequestBudget;
 import io.mooring.net.http.ClientConnections.Reason;
-import io.mooring.peer.FreezableProxy;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
-import java.net.URI;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -103,13 +103,13 @@ class KeepaliveTest {
         new ClientConnections.Settings(
             10, 100, 0, TimeUnit.SECONDS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(500)));
     put(); // this client then rests, and answers the pings
-    FreezableProxy proxy =
-        new FreezableProxy(wire.vertx(), URI.create("http://127.0.0.1:" + wire.port()));
+    Link link = new Link();
+    TcpProxy proxy = new TcpProxy(wire.port(), link);
     ManagedChannel vanishing =
-        NettyChannelBuilder.forAddress("127.0.0.1", proxy.url().getPort()).usePlaintext().build();
-    try {
+        NettyChannelBuilder.forAddress("127.0.0.1", proxy.port()).usePlaintext().build();
+    try (proxy) {
       watch(vanishing);
-      proxy.freeze();
+      link.drop();
       assertThat(watchClosed.await(10, TimeUnit.SECONDS)).isTrue();
       assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.VANISHED, 1L));
     } finally {

@@ -1,8 +1,8 @@
 package io.mooring.it.client;
 
 import static io.mooring.client.BlockingClient.await;
-import static io.mooring.it.client.Clients.fails;
-import static io.mooring.it.client.Clients.until;
+import static io.mooring.it.client.Waits.assertFails;
+import static io.mooring.it.client.Waits.until;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -39,7 +39,6 @@ import io.mooring.client.Watch;
 import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
 import io.mooring.client.internal.Internals;
-import io.mooring.it.client.Clients.Recorder;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.Vertx;
 import java.io.ByteArrayOutputStream;
@@ -104,7 +103,7 @@ class ClientCallsIT {
   }
 
   private ClientBuilder builder() {
-    return MooringClient.builder().endpoints(url).timeout(Clients.LIMIT);
+    return MooringClient.builder().endpoints(url).timeout(Waits.LIMIT);
   }
 
   @Test
@@ -145,7 +144,7 @@ class ClientCallsIT {
     assertThat(store.execute(all.limit(2)).hasMore()).isTrue();
     assertThat(store.execute(all.countOnly()).count()).isEqualTo(3);
     assertThat(store.execute(all.keysOnly()).first().orElseThrow().value()).isEqualTo(Bytes.EMPTY);
-    fails(Reason.INVALID_REQUEST, client.execute(all.atRevision(first + 1_000_000)));
+    assertFails(client.execute(all.atRevision(first + 1_000_000)), Reason.INVALID_REQUEST);
   }
 
   private List<String> keys(Get get) {
@@ -170,7 +169,7 @@ class ClientCallsIT {
                 .and(Compare.lease(KeyRange.prefix("/txn/")).isEqualTo(0))
                 .then(inner));
     assertThat(nested.result(inner).result(read).first()).contains(found);
-    fails(Reason.INVALID_REQUEST, client.execute(Txn.of(Put.of("k", "1"), Put.of("k", "2"))));
+    assertFails(client.execute(Txn.of(Put.of("k", "1"), Put.of("k", "2"))), Reason.INVALID_REQUEST);
   }
 
   @Test
@@ -218,7 +217,7 @@ class ClientCallsIT {
     assertThat(published).isEqualTo(expected.subList(0, 299));
 
     try (MooringClient small = builder().maxResponseBytes(8192).build()) {
-      assertThat(fails(Reason.LIMIT_EXCEEDED, small.execute(Get.prefix("/scan/"))))
+      assertThat(assertFails(small.execute(Get.prefix("/scan/")), Reason.LIMIT_EXCEEDED))
           .hasMessageContaining("maxResponseBytes");
       var scan = small.blocking().scan(Get.prefix("/scan/")).iterator();
       List<String> scanned = new ArrayList<>(List.of(scan.next().key().toString()));
@@ -237,11 +236,11 @@ class ClientCallsIT {
 
     await(client.compact(revisions.get(2)));
     assertThat(history(10)).containsExactly("v3", "v2");
-    fails(Reason.COMPACTED, client.execute(Get.key("/history").atRevision(revisions.get(0))));
+    assertFails(client.execute(Get.key("/history").atRevision(revisions.get(0))), Reason.COMPACTED);
 
     Recorder late = new Recorder();
     client.watch(Watch.key("/history").fromRevision(revisions.get(0)), late);
-    assertThat(fails(Reason.COMPACTED, late.end)).hasMessageContaining("" + revisions.get(2));
+    assertThat(assertFails(late.end, Reason.COMPACTED)).hasMessageContaining("" + revisions.get(2));
   }
 
   private List<String> history(int limit) {
@@ -283,7 +282,7 @@ class ClientCallsIT {
       assertThat(recorder.await(4)).hasSize(4);
       assertThat(recorder.updates).hasSize(1);
     }
-    fails(Reason.INVALID_REQUEST, client.put("/large/0", "x".repeat(3 << 20)));
+    assertFails(client.put("/large/0", "x".repeat(3 << 20)), Reason.INVALID_REQUEST);
   }
 
   @Test
@@ -306,7 +305,7 @@ class ClientCallsIT {
 
       small.watch(Watch.prefix("/limit/log/").fromRevision(first), plain);
 
-      fails(Reason.LIMIT_EXCEEDED, plain.end);
+      assertFails(plain.end, Reason.LIMIT_EXCEEDED);
       assertThat(plain.events()).hasSize(5);
       store.put("/limit/other", "1");
       assertThat(other.await(1)).containsExactly("/limit/other=1");
@@ -324,7 +323,7 @@ class ClientCallsIT {
 
       client.watch(Watch.key("k".repeat(3 << 20)), large);
 
-      fails(Reason.INVALID_REQUEST, large.end);
+      assertFails(large.end, Reason.INVALID_REQUEST);
       store.put("/modest", "1");
       assertThat(other.await(1)).containsExactly("/modest=1");
     }
@@ -436,8 +435,8 @@ class ClientCallsIT {
     await(leases.revoke(lease.id()));
     assertThat(store.get("/leased")).isEmpty();
     assertThat(await(leases.get(lease.id()))).isEmpty();
-    fails(Reason.NOT_FOUND, leases.renew(lease.id()));
-    fails(Reason.NOT_FOUND, client.execute(Put.of("/leased", "3").withLease(lease.id())));
+    assertFails(leases.renew(lease.id()), Reason.NOT_FOUND);
+    assertFails(client.execute(Put.of("/leased", "3").withLease(lease.id())), Reason.NOT_FOUND);
   }
 
   @Test
@@ -460,7 +459,7 @@ class ClientCallsIT {
       assertThat(await(own.executeOnce(Put.of("/once", "1").withPrevious())).previous()).isEmpty();
       Session first = await(own.session());
       assertThat(await(own.session())).isSameAs(first);
-      fails(Reason.NOT_FOUND, own.executeOnce(Put.of("/once", "lost").withLease(77)));
+      assertFails(own.executeOnce(Put.of("/once", "lost").withLease(77)), Reason.NOT_FOUND);
       assertThat(first.state().isFinal()).isFalse();
 
       await(client.leases().revoke(first.leaseId()));
@@ -483,13 +482,13 @@ class ClientCallsIT {
     assertThat(List.of(status.memberId(), status.leaderId())).containsOnly(member.id());
     assertThat(await(admin.status()).version()).startsWith("3.");
     assertThat(await(admin.alarms())).isEmpty();
-    await(admin.defragment(url, Clients.LIMIT));
-    fails(Reason.NOT_FOUND, admin.promote(member.id() + 1));
+    await(admin.defragment(url, Waits.LIMIT));
+    assertFails(admin.promote(member.id() + 1), Reason.NOT_FOUND);
 
     Path file = directory.resolve("backup.db");
-    assertThat(await(admin.saveSnapshot(file, Clients.LIMIT))).isEqualTo(Files.size(file));
+    assertThat(await(admin.saveSnapshot(file, Waits.LIMIT))).isEqualTo(Files.size(file));
     assertThat(Files.size(file) % 512).as("pages and a checksum").isEqualTo(32);
-    assertThatThrownBy(() -> await(admin.saveSnapshot(file.resolve("below"), Clients.LIMIT)))
+    assertThatThrownBy(() -> await(admin.saveSnapshot(file.resolve("below"), Waits.LIMIT)))
         .isInstanceOf(UncheckedIOException.class);
     assertThat(directory.toFile().list()).containsExactly("backup.db");
   }
@@ -503,13 +502,13 @@ class ClientCallsIT {
     await(own.execute(Put.of("/closing/key", "").withLease(session.leaseId())));
     own.close();
 
-    fails(Reason.CLOSED, recorder.end);
+    assertFails(recorder.end, Reason.CLOSED);
     assertThat(session.state()).isEqualTo(Session.State.CLOSED);
     assertThat(store.get("/closing/key")).isEmpty();
-    fails(Reason.CLOSED, own.put("/closing", ""));
-    fails(Reason.CLOSED, own.executeOnce(Put.of("/closing", "")));
-    fails(Reason.CLOSED, own.session());
-    fails(Reason.CLOSED, own.watch(Watch.key("/closing"), update -> {}).ready());
+    assertFails(own.put("/closing", ""), Reason.CLOSED);
+    assertFails(own.executeOnce(Put.of("/closing", "")), Reason.CLOSED);
+    assertFails(own.session(), Reason.CLOSED);
+    assertFails(own.watch(Watch.key("/closing"), update -> {}).ready(), Reason.CLOSED);
     session.close();
     own.close();
   }
@@ -533,8 +532,8 @@ class ClientCallsIT {
     } finally {
       vertx.close().await();
     }
-    fails(Reason.CLOSED, recorder.end);
-    fails(Reason.CLOSED, own.get("/vertx"));
+    assertFails(recorder.end, Reason.CLOSED);
+    assertFails(own.get("/vertx"), Reason.CLOSED);
   }
 
   @Test
@@ -543,7 +542,7 @@ class ClientCallsIT {
       SimpleMeterRegistry registry = new SimpleMeterRegistry();
       new ClientMetrics(own, "cluster", "main").bindTo(registry);
       await(own.put("/metrics", "1"));
-      fails(Reason.NOT_FOUND, own.execute(Put.of("/metrics/absent", "").keepValue()));
+      assertFails(own.execute(Put.of("/metrics/absent", "").keepValue()), Reason.NOT_FOUND);
       await(own.watch(Watch.key("/metrics"), update -> {}).ready());
 
       assertThat(

@@ -1,8 +1,8 @@
 package io.mooring.it.client;
 
 import static io.mooring.client.BlockingClient.await;
-import static io.mooring.it.client.Clients.fails;
-import static io.mooring.it.client.Clients.until;
+import static io.mooring.it.client.Waits.assertFails;
+import static io.mooring.it.client.Waits.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,7 +61,7 @@ class ClientCancellationIT {
   /** Stops the member, and waits until the client has no connection. */
   private void disconnect() {
     member.kill();
-    fails(Reason.UNAVAILABLE, client.execute(Get.key("/any"), Duration.ofMillis(100)));
+    assertFails(client.execute(Get.key("/any"), Duration.ofMillis(100)), Reason.UNAVAILABLE);
   }
 
   @Test
@@ -85,7 +85,7 @@ class ClientCancellationIT {
             client.registry().instances("pay"),
             client.election("/election").leader());
     var unused = client.execute(put).orTimeout(50, TimeUnit.MILLISECONDS);
-    fails(Reason.UNAVAILABLE, client.execute(Get.key("/any"), Duration.ofMillis(100)));
+    assertFails(client.execute(Get.key("/any"), Duration.ofMillis(100)), Reason.UNAVAILABLE);
     cancelled.forEach(call -> call.cancel(false));
 
     until(() -> pendingCalls() == 0);
@@ -102,9 +102,9 @@ class ClientCancellationIT {
     disconnect();
 
     CompletableFuture<Hold> request = client.lock("/lock").acquire();
-    fails(Reason.UNAVAILABLE, client.execute(Get.key("/any"), Duration.ofMillis(100)));
+    assertFails(client.execute(Get.key("/any"), Duration.ofMillis(100)), Reason.UNAVAILABLE);
     request.cancel(false);
-    fails(Reason.UNAVAILABLE, client.execute(Get.key("/any"), Duration.ofMillis(100)));
+    assertFails(client.execute(Get.key("/any"), Duration.ofMillis(100)), Reason.UNAVAILABLE);
 
     member.restart();
     until(() -> pendingCalls() == 0);

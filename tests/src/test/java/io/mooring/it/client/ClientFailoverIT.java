@@ -1,8 +1,8 @@
 package io.mooring.it.client;
 
 import static io.mooring.client.BlockingClient.await;
-import static io.mooring.it.client.Clients.fails;
-import static io.mooring.it.client.Clients.until;
+import static io.mooring.it.client.Waits.assertFails;
+import static io.mooring.it.client.Waits.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +30,6 @@ import io.mooring.client.Watch;
 import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
 import io.mooring.client.internal.Internals;
-import io.mooring.it.client.Clients.Recorder;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringExtension;
@@ -91,8 +90,8 @@ class ClientFailoverIT {
   void aWriteWithoutAnswerIsUnknownAndNotRepeated() {
     try (MooringClient client = atFollower().build();
         MooringClient other = atLeader()) {
-      fails(
-          Reason.OUTCOME_UNKNOWN, loseAnswer(client, other.blocking(), () -> client.put("/a", "")));
+      assertFails(
+          loseAnswer(client, other.blocking(), () -> client.put("/a", "")), Reason.OUTCOME_UNKNOWN);
       assertThat(client.blocking().get("/a").orElseThrow().version()).isEqualTo(1);
     }
   }
@@ -141,8 +140,10 @@ class ClientFailoverIT {
 
       assertThat(recorder.await(2)).containsExactly("/w=1", "/w=2");
       assertThat(await(client.cluster().status()).memberId()).isNotEqualTo(first.id());
-      fails(Reason.UNAVAILABLE, fixed.execute(Get.key("/w"), Duration.ofMillis(300)));
-      assertThat(fails(Reason.UNAVAILABLE, client.cluster().status(first.clientUrl().toString())))
+      assertFails(fixed.execute(Get.key("/w"), Duration.ofMillis(300)), Reason.UNAVAILABLE);
+      assertThat(
+              assertFails(
+                  client.cluster().status(first.clientUrl().toString()), Reason.UNAVAILABLE))
           .hasMessageContaining(first.clientUrl().toString());
     }
   }
@@ -179,7 +180,7 @@ class ClientFailoverIT {
       CompletableFuture<Void> released = held.closeAsync();
       CompletableFuture<Hold> taken = client.lock("/taken").acquire();
       CompletableFuture<Void> left = leaving.deregister();
-      assertThat(CompletableFuture.allOf(released, taken, left)).succeedsWithin(Clients.LIMIT);
+      assertThat(CompletableFuture.allOf(released, taken, left)).succeedsWithin(Waits.LIMIT);
       assertThat(other.blocking().execute(Get.prefix("/released/")).count()).isZero();
       assertThat(other.blocking().execute(Get.prefix("/services/")).count()).isZero();
       first.resume();
@@ -210,7 +211,7 @@ class ClientFailoverIT {
         MooringClient.builder()
             .endpoints("127.0.0.1:" + balance(vertx, backend))
             .discoverMembers(false)
-            .timeout(Clients.LIMIT)
+            .timeout(Waits.LIMIT)
             .build()) {
       await(client.get("/a"));
       backend.set(cluster.leader().clientUrl());
@@ -253,7 +254,7 @@ class ClientFailoverIT {
     try (MooringClient client = builder.build();
         MooringClient other = atLeader()) {
       await(client.watch(Watch.key("/w"), recorder).ready());
-      first.slowDisk(Clients.LIMIT.multipliedBy(2));
+      first.slowDisk(Waits.LIMIT.multipliedBy(2));
       await(other.put("/w", "1"));
       await(other.put("/w", "2"));
 
@@ -284,7 +285,7 @@ class ClientFailoverIT {
       assertThat(cache.snapshot()).hasSize(3);
       only.dropConnections();
 
-      fails(Reason.COMPACTED, plain.end);
+      assertFails(plain.end, Reason.COMPACTED);
       assertThat(listing.await(6).subList(3, 6)).containsExactly("/p/b=3", "/p/d=1", "-/p/c");
       assertThat(listing.updates).hasSize(2).allMatch(WatchUpdate::isListing);
       until(() -> cache.snapshot().equals(Map.of("/p/a", "1", "/p/b", "3", "/p/d", "1")));
@@ -412,10 +413,10 @@ class ClientFailoverIT {
         MooringClient late = Clients.builder(only).build()) {
       await(client.get("/a"));
       only.pause();
-      fails(Reason.OUTCOME_UNKNOWN, client.execute(Put.of("/sent", ""), brief));
-      fails(Reason.UNAVAILABLE, late.execute(Put.of("/unsent", ""), brief));
+      assertFails(client.execute(Put.of("/sent", ""), brief), Reason.OUTCOME_UNKNOWN);
+      assertFails(late.execute(Put.of("/unsent", ""), brief), Reason.UNAVAILABLE);
       List<CompletableFuture<?>> pending = List.of(client.get("/a"), client.get("/a"));
-      fails(Reason.LIMIT_EXCEEDED, client.get("/a"));
+      assertFails(client.get("/a"), Reason.LIMIT_EXCEEDED);
       only.resume();
 
       pending.forEach(BlockingClient::await);

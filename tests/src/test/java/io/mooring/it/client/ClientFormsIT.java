@@ -15,7 +15,6 @@ import io.mooring.client.Election;
 import io.mooring.client.Get;
 import io.mooring.client.Hold;
 import io.mooring.client.MooringClient;
-import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.PrefixCache;
 import io.mooring.client.Put;
@@ -35,7 +34,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -58,12 +56,6 @@ class ClientFormsIT {
   @AfterEach
   void close() {
     client.close();
-  }
-
-  private static void assertThrows(ThrowingCallable call, Reason reason) {
-    assertThatThrownBy(call)
-        .isInstanceOfSatisfying(
-            MooringException.class, e -> assertThat(e.reason()).as("%s", e).isEqualTo(reason));
   }
 
   @Test
@@ -113,7 +105,7 @@ class ClientFormsIT {
 
       store.execute(leadership, Put.of("/k", "held"));
       leadership.close();
-      assertThrows(() -> store.execute(leadership, Put.of("/k", "lost")), Reason.NOT_HELD);
+      assertFails(() -> store.execute(leadership, Put.of("/k", "lost")), Reason.NOT_HELD);
       assertThat(store.get("/k", Codec.STRING)).contains("held");
     }
   }
@@ -150,11 +142,11 @@ class ClientFormsIT {
     member.pause();
     Thread.currentThread().interrupt();
     try {
-      assertThrows(() -> store.watch(Watch.key("/k"), update -> {}), Reason.INTERRUPTED);
-      assertThrows(() -> store.cache("/k", Codec.LONG), Reason.INTERRUPTED);
-      assertThrows(() -> store.discover("pay"), Reason.INTERRUPTED);
-      assertThrows(() -> store.execute(hold, Get.key("/k")), Reason.INTERRUPTED);
-      assertThrows(() -> store.execute(hold, Put.of("/k", "")), Reason.OUTCOME_UNKNOWN);
+      assertFails(() -> store.watch(Watch.key("/k"), update -> {}), Reason.INTERRUPTED);
+      assertFails(() -> store.cache("/k", Codec.LONG), Reason.INTERRUPTED);
+      assertFails(() -> store.discover("pay"), Reason.INTERRUPTED);
+      assertFails(() -> store.execute(hold, Get.key("/k")), Reason.INTERRUPTED);
+      assertFails(() -> store.execute(hold, Put.of("/k", "")), Reason.OUTCOME_UNKNOWN);
     } finally {
       assertThat(Thread.interrupted()).isTrue();
       member.resume();

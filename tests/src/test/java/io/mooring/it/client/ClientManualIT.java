@@ -75,7 +75,7 @@ class ClientManualIT {
         show(result.result(owner).first().orElseThrow().value());
       }
 
-      Clients.until(() -> shown.size() >= 3);
+      Waits.until(() -> shown.size() >= 3);
       assertThat(shown).contains(Bytes.of("worker-1"), Session.State.ACTIVE);
     }
   }

@@ -1,7 +1,7 @@
 package io.mooring.it.client;
 
 import static io.mooring.client.BlockingClient.await;
-import static io.mooring.it.client.Clients.until;
+import static io.mooring.it.client.Waits.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.client.Get;
@@ -10,7 +10,6 @@ import io.mooring.client.MooringClient;
 import io.mooring.client.Watch;
 import io.mooring.client.Watcher;
 import io.mooring.it.ServerProcess;
-import io.mooring.it.client.Clients.Recorder;
 import io.mooring.testing.Tools;
 import io.mooring.testkit.MooringCluster;
 import java.nio.file.Path;
@@ -37,7 +36,7 @@ class ClientProxyIT {
             MooringClient.builder()
                 .endpoints(ServerProcess.url(proxy.clientPort()))
                 .discoverMembers(false)
-                .timeout(Clients.LIMIT)
+                .timeout(Waits.LIMIT)
                 .build()) {
       long first = client.blocking().put("/other", "").revision();
       List<Recorder> recorders = Stream.generate(Recorder::new).limit(30).toList();

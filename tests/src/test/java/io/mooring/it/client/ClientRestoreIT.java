@@ -1,8 +1,8 @@
 package io.mooring.it.client;
 
 import static io.mooring.client.BlockingClient.await;
-import static io.mooring.it.client.Clients.fails;
-import static io.mooring.it.client.Clients.until;
+import static io.mooring.it.client.Waits.assertFails;
+import static io.mooring.it.client.Waits.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +20,6 @@ import io.mooring.client.Session;
 import io.mooring.client.Watch;
 import io.mooring.client.WatchUpdate;
 import io.mooring.it.ServerProcess;
-import io.mooring.it.client.Clients.Recorder;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import java.io.IOException;
@@ -53,7 +52,7 @@ class ClientRestoreIT {
     return MooringClient.builder()
         .endpoints(url)
         .discoverMembers(false)
-        .timeout(Clients.LIMIT)
+        .timeout(Waits.LIMIT)
         .sessionTtl(Duration.ofMinutes(10))
         .build();
   }
@@ -112,7 +111,7 @@ class ClientRestoreIT {
 
     restore(store -> {});
 
-    assertThat(fails(Reason.COMPACTED, plain.end)).hasMessageContaining("another history");
+    assertThat(assertFails(plain.end, Reason.COMPACTED)).hasMessageContaining("another history");
     until(() -> cache.snapshot().isEmpty());
   }
 
@@ -130,7 +129,7 @@ class ClientRestoreIT {
         });
 
     assertThat(plain.await(2)).containsExactly("/c/a=old");
-    fails(Reason.COMPACTED, plain.end);
+    assertFails(plain.end, Reason.COMPACTED);
   }
 
   @Test

@@ -1,7 +1,7 @@
 package io.mooring.it.client;
 
 import static io.mooring.client.BlockingClient.await;
-import static io.mooring.it.client.Clients.fails;
+import static io.mooring.it.client.Waits.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,6 @@ import io.mooring.client.Permission;
 import io.mooring.client.Tls;
 import io.mooring.client.Watch;
 import io.mooring.client.internal.Internals;
-import io.mooring.it.client.Clients.Recorder;
 import io.mooring.testing.TestNode;
 import io.mooring.testkit.ClientCertificates;
 import io.mooring.testkit.MooringCluster;
@@ -41,15 +40,15 @@ class ClientSecurityIT {
         MooringClient root = Clients.builder(cluster).user("root", "secret").build();
         MooringClient app = Clients.builder(cluster).user("app", "pw").build();
         MooringClient anonymous = Clients.builder(cluster).build()) {
-      fails(Reason.UNAUTHENTICATED, app.get("/app/a"));
-      fails(Reason.UNAUTHENTICATED, anonymous.get("/app/a"));
+      assertFails(app.get("/app/a"), Reason.UNAUTHENTICATED);
+      assertFails(anonymous.get("/app/a"), Reason.UNAUTHENTICATED);
       Auth auth = root.auth();
       Permission own = Permission.of(Permission.Access.READ_WRITE, KeyRange.prefix("/app/"));
       await(auth.addUser("app", "pw"));
       await(auth.addRole("apps"));
       await(auth.grantPermission("apps", own));
       await(auth.grantRole("app", "apps"));
-      fails(Reason.ALREADY_EXISTS, auth.addRole("apps"));
+      assertFails(auth.addRole("apps"), Reason.ALREADY_EXISTS);
       assertThat(await(auth.isEnabled())).isTrue();
       assertThat(await(auth.users())).containsExactly("app", "root");
       assertThat(await(auth.rolesOf("app"))).containsExactly("apps");
@@ -64,8 +63,8 @@ class ClientSecurityIT {
       await(auth.changePassword("app", "pw"));
       await(app.put("/app/a", "1"));
       app.watch(Watch.key("/other"), denied);
-      fails(Reason.PERMISSION_DENIED, denied.end);
-      fails(Reason.PERMISSION_DENIED, app.put("/other", ""));
+      assertFails(denied.end, Reason.PERMISSION_DENIED);
+      assertFails(app.put("/other", ""), Reason.PERMISSION_DENIED);
       await(app.put("/app/a", "2"));
       assertThat(first.await(2)).containsExactly("/app/a=1", "/app/a=2").isEqualTo(second.await(2));
 
@@ -91,7 +90,7 @@ class ClientSecurityIT {
       Path key = Files.copy(a.keyFile(), directory.resolve("key.pem"));
       Tls files = Tls.trusting(a.caFile()).withCertificate(cert, key);
       try (MooringClient client = Clients.builder(cluster).tls(files).build()) {
-        fails(Reason.PERMISSION_DENIED, client.get("/b"));
+        assertFails(client.get("/b"), Reason.PERMISSION_DENIED);
         Files.writeString(key, "half written");
         cluster.dropConnections();
         assertThat(await(client.get("/a"))).isEmpty();
@@ -125,7 +124,7 @@ class ClientSecurityIT {
             .endpoints(endpoint)
             .tls(tls)
             .discoverMembers(false)
-            .timeout(Clients.LIMIT);
+            .timeout(Waits.LIMIT);
     Internals.settings(builder).failFast = true;
     Internals.settings(builder).resolver =
         name -> {
@@ -148,7 +147,7 @@ class ClientSecurityIT {
     try (TestNode unused =
             TestNode.start(directory.resolve("data"), "memory", "--listen-client-urls=" + url);
         MooringClient client =
-            MooringClient.builder().endpoints(url).timeout(Clients.LIMIT).build()) {
+            MooringClient.builder().endpoints(url).timeout(Waits.LIMIT).build()) {
       client.blocking().put("/a", "1");
       assertThat(client.blocking().get("/a", Codec.STRING)).contains("1");
     }

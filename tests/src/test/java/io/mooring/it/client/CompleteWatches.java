@@ -16,10 +16,10 @@ import java.util.Map;
  */
 final class CompleteWatches implements Guarantee {
 
-  private final List<Tape> tapes;
+  private final List<Recorder> tapes;
 
   CompleteWatches(List<MooringClient> clients) {
-    tapes = clients.stream().map(client -> new Tape(client, ExactCounters.PREFIX)).toList();
+    tapes = clients.stream().map(client -> Recorder.of(client, ExactCounters.PREFIX)).toList();
   }
 
   @Override
@@ -29,13 +29,13 @@ final class CompleteWatches implements Guarantee {
 
   @Override
   public long progress() {
-    return tapes.stream().mapToInt(Tape::size).min().orElseThrow();
+    return tapes.stream().mapToInt(Recorder::size).min().orElseThrow();
   }
 
   @Override
   public void check(MooringClient judge) {
-    long marker = Tape.mark(judge, ExactCounters.PREFIX);
-    for (Tape tape : tapes) {
+    long marker = Recorder.mark(judge, ExactCounters.PREFIX);
+    for (Recorder tape : tapes) {
       Map<Bytes, Long> versions = new HashMap<>();
       long revision = 0;
       for (WatchEvent event : tape.before(marker)) {

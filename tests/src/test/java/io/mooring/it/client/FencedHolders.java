@@ -99,7 +99,7 @@ final class FencedHolders implements Guarantee {
     Map<Bytes, Long> tokens = new LinkedHashMap<>();
     int writes = 0;
     int longestQueue = 0;
-    for (WatchEvent event : Tape.history(judge, prefix)) {
+    for (WatchEvent event : Recorder.history(judge, prefix)) {
       if (event.key().equals(Bytes.of(data))) {
         writes++;
         assertThat(tokens.values().stream().limit(permits))

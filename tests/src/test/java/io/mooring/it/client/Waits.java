@@ -1,15 +1,17 @@
 package io.mooring.it.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.mooring.client.BlockingClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -37,9 +39,18 @@ final class Waits {
         .pollInterval(Duration.ofMillis(10));
   }
 
-  static void assertFails(CompletableFuture<?> future, Reason reason) {
-    assertThatThrownBy(() -> get(future))
-        .isInstanceOfSatisfying(
-            MooringException.class, e -> assertThat(e.reason()).as("%s", e).isEqualTo(reason));
+  static void until(Callable<Boolean> condition) {
+    eventually("a condition").pollInSameThread().until(condition);
+  }
+
+  static MooringException assertFails(CompletableFuture<?> future, Reason reason) {
+    return assertFails(() -> get(future), reason);
+  }
+
+  static MooringException assertFails(ThrowingCallable call, Reason reason) {
+    MooringException error = catchThrowableOfType(MooringException.class, call);
+    assertThat(error).as("the failure").isNotNull();
+    assertThat(error.reason()).as("%s", error).isEqualTo(reason);
+    return error;
   }
 }

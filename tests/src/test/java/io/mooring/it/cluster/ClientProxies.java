@@ -1,6 +1,8 @@
 package io.mooring.it.cluster;
 
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
 import java.util.List;
 
 /** A proxy before the client port of each member, which can lose responses. */

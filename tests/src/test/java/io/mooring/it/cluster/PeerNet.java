@@ -1,6 +1,8 @@
 package io.mooring.it.cluster;
 
-import io.mooring.it.cluster.TcpProxy.Route;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
+import io.mooring.testing.TcpProxy.Route;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;

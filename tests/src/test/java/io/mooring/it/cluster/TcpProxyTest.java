@@ -3,7 +3,9 @@ package io.mooring.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.it.cluster.TcpProxy.Route;
+import io.mooring.testing.Link;
+import io.mooring.testing.TcpProxy;
+import io.mooring.testing.TcpProxy.Route;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

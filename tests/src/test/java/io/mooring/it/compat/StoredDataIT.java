@@ -22,7 +22,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.it.Release;
 import io.mooring.it.ServerProcess;
-import io.mooring.testing.EventTape;
+import io.mooring.it.WatchTape;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import io.mooring.testing.Tools;
@@ -225,7 +225,7 @@ class StoredDataIT {
       answers.put("keys at " + at, range(client, at).value().getKvsList());
     }
     answers.put("keys", range(client, 0).value().getKvsList());
-    answers.put("events", new EventTape(client, compacted + 1).awaitRevision(revision));
+    answers.put("events", WatchTape.ofAllKeys(client, compacted + 1).awaitRevision(revision));
     for (long id = 1; id <= leases; id++) {
       LeaseTimeToLiveResponse lease =
           client

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.it.ServerProcess;
+import io.mooring.it.WatchTape;
 import io.mooring.testing.CrashWriter;
-import io.mooring.testing.EventTape;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
@@ -120,7 +120,7 @@ class CrashIT {
       if (random.nextInt(3) == 0) {
         ledger.compact(client);
       }
-      EventTape live = new EventTape(client, ledger.checkedRevision() + 1);
+      WatchTape live = WatchTape.ofAllKeys(client, ledger.checkedRevision() + 1);
       CountDownLatch atWork = new CountDownLatch(WRITERS);
       List<Future<CrashWriter.Report>> running = new ArrayList<>();
       for (int i = 0; i < WRITERS; i++) {

@@ -20,8 +20,8 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.it.WatchTape;
 import io.mooring.testing.CrashWriter;
-import io.mooring.testing.EventTape;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Write;
 import java.util.ArrayList;
@@ -109,7 +109,8 @@ final class CrashLedger {
         .isGreaterThanOrEqualTo(highestTerm);
     highestTerm = now.getHeader().getRaftTerm();
     mark(client);
-    List<Event> events = new EventTape(client, checkedRevision + 1).awaitRevision(highestRevision);
+    List<Event> events =
+        WatchTape.ofAllKeys(client, checkedRevision + 1).awaitRevision(highestRevision);
     assertThat(events.subList(0, Math.min(events.size(), seenBefore.size())))
         .as("P5 what a watch has shown must stay")
         .isEqualTo(seenBefore);

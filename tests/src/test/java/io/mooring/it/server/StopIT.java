@@ -12,7 +12,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.cli.process.NotifySocket;
 import io.mooring.it.ServerProcess;
-import io.mooring.testing.EventTape;
+import io.mooring.it.WatchTape;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
@@ -149,7 +149,7 @@ class StopIT {
   void stopEndsOpenWatchesWithAnErrorAndWithoutDelay() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
-      EventTape tape = new EventTape(client, 1);
+      WatchTape tape = WatchTape.ofAllKeys(client, 1);
       client.call(PUT, put("a"), PutResponse.getDefaultInstance()).value();
       tape.awaitRevision(2);
       assertThat(endOf(server)).isLessThan(Duration.ofSeconds(2));
@@ -164,7 +164,7 @@ class StopIT {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
       HalfCall call = new HalfCall(client, put("late"));
-      EventTape tape = new EventTape(client, 1);
+      WatchTape tape = WatchTape.ofAllKeys(client, 1);
       server.sigterm();
       // The watch stays open until the server has answered the pending call.
       Awaitility.await().until(() -> server.output().contains("stopping"));

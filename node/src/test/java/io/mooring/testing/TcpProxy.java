@@ -1,13 +1,15 @@
-package io.mooring.it.cluster;
+package io.mooring.testing;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
 /**
@@ -22,13 +24,13 @@ import java.util.function.Predicate;
  *
  * It uses plain threads: one that accepts connections, and two for each connection.
  */
-final class TcpProxy implements AutoCloseable {
+public final class TcpProxy implements AutoCloseable {
 
   private static final int CHUNK_BYTES = 32 << 10;
   private static final int BACKLOG = 64;
 
   /** Identifies the member that opened a connection, and returns the links for it. */
-  interface Router {
+  public interface Router {
     /**
      * Returns the links of a new connection. The proxy calls it once for each connection, on a
      * separate thread.
@@ -42,7 +44,7 @@ final class TcpProxy implements AutoCloseable {
    * @param forth from the connecting side to the server
    * @param back from the server to the connecting side
    */
-  record Route(Link forth, Link back) {}
+  public record Route(Link forth, Link back) {}
 
   /** A connection through the proxy. */
   private record Pair(Socket client, Socket server, Route route) {
@@ -73,11 +75,12 @@ final class TcpProxy implements AutoCloseable {
   private final int targetPort;
   private final Router router;
   private final Set<Pair> pairs = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger droppedServerCloses = new AtomicInteger();
   private volatile boolean refusing;
   private volatile boolean closed;
 
   /** Creates a proxy that listens on a free port. */
-  TcpProxy(int targetPort, Router router) {
+  public TcpProxy(int targetPort, Router router) {
     this.targetPort = targetPort;
     this.router = router;
     try {
@@ -88,12 +91,26 @@ final class TcpProxy implements AutoCloseable {
     start("accept", this::accept);
   }
 
-  int port() {
+  /** Creates a proxy with one link for all connections and both directions. */
+  public TcpProxy(int targetPort, Link link) {
+    this(targetPort, accepted -> new Route(link, link));
+  }
+
+  public int port() {
     return listener.getLocalPort();
   }
 
+  public URI url() {
+    return URI.create("http://127.0.0.1:" + port());
+  }
+
+  /** Returns how many connections the server has closed without the client learning of it. */
+  public int droppedServerCloses() {
+    return droppedServerCloses.get();
+  }
+
   /** Closes every connection and refuses new ones, or accepts connections again. */
-  void refuse(boolean now) {
+  public void refuse(boolean now) {
     refusing = now;
     if (now) {
       reset(route -> true);
@@ -101,10 +118,11 @@ final class TcpProxy implements AutoCloseable {
   }
 
   /** Closes the connections whose links satisfy a condition. Both sides notice it at once. */
-  void reset(Predicate<Route> which) {
+  public void reset(Predicate<Route> which) {
     for (Pair pair : pairs) {
       if (which.test(pair.route())) {
         pair.reset();
+        pairs.remove(pair);
       }
     }
   }
@@ -166,19 +184,28 @@ final class TcpProxy implements AutoCloseable {
         link.enter(System.nanoTime(), count);
         int passed = 0;
         try {
-          to.getOutputStream().write(chunk, 0, count);
-          passed = count;
+          if (!link.isDropping()) {
+            to.getOutputStream().write(chunk, 0, count);
+            passed = count;
+          }
         } finally {
           link.leave(passed);
         }
         count = from.getInputStream().read(chunk);
       }
-      to.shutdownOutput();
-      if (pair.ended()) {
-        end(pair);
+      if (!link.isDropping()) {
+        to.shutdownOutput();
+        if (pair.ended()) {
+          end(pair);
+        }
       }
     } catch (IOException | InterruptedException e) {
-      end(pair);
+      if (!link.isDropping()) {
+        end(pair);
+      }
+    }
+    if (link.isDropping() && from.equals(pair.server())) {
+      droppedServerCloses.incrementAndGet();
     }
   }
 

@@ -1,24 +1,25 @@
-package io.mooring.it.cluster;
+package io.mooring.testing;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 
 /**
- * Controls the traffic in one direction between two members: open, cut or delayed. Proxies ask the
- * link before they forward bytes. The test that injects faults changes its state.
+ * Controls the traffic in one direction between two members: open, cut, dropping or delayed.
+ * Proxies ask the link before they forward bytes. The test that injects faults changes its state.
  */
-final class Link {
+public final class Link {
 
   private static final long SETTLE_MS = 200;
   private static final IntToLongFunction NO_DELAY = bytes -> 0;
 
   private boolean cut;
+  private boolean dropping;
   private IntToLongFunction delayMs = NO_DELAY;
   private long passedBytes;
   private int passing;
 
   /** Blocks all traffic from now on. Waits briefly for bytes that are being forwarded. */
-  synchronized void cut() {
+  public synchronized void cut() {
     cut = true;
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETTLE_MS);
     try {
@@ -32,25 +33,38 @@ final class Link {
     }
   }
 
+  /**
+   * Discards all bytes from now on, and the end of a connection too, as if the sender's machine had
+   * vanished. A connection that has lost bytes is of no use afterwards.
+   */
+  public synchronized void drop() {
+    dropping = true;
+  }
+
+  synchronized boolean isDropping() {
+    return dropping;
+  }
+
   /** Reopens the link without a delay and lets blocked bytes continue. */
-  synchronized void heal() {
+  public synchronized void heal() {
     cut = false;
+    dropping = false;
     delayMs = NO_DELAY;
     notifyAll();
   }
 
   /** Delays all bytes by the given time; later bytes wait behind earlier ones. */
-  synchronized void delay(long millis) {
+  public synchronized void delay(long millis) {
     delay(bytes -> millis);
   }
 
   /** Delays each part by milliseconds that depend on its size in bytes, or on chance. */
-  synchronized void delay(IntToLongFunction millis) {
+  public synchronized void delay(IntToLongFunction millis) {
     delayMs = millis;
   }
 
   /** Returns whether the link is cut. */
-  synchronized boolean isCut() {
+  public synchronized boolean isCut() {
     return cut;
   }
 
@@ -58,7 +72,7 @@ final class Link {
    * Returns the number of bytes forwarded since the start. Tests use it to prove that a cut was
    * effective.
    */
-  synchronized long passedBytes() {
+  public synchronized long passedBytes() {
     return passedBytes;
   }
 
