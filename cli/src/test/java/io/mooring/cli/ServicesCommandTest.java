@@ -7,6 +7,7 @@ import io.mooring.base.StartException;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
@@ -91,8 +92,7 @@ class ServicesCommandTest {
     }
     api.rpc(
         "auth/role/grant",
-        range.formatted(
-            CatalogueClient.base64("/services/pay/"), CatalogueClient.base64("/services/pay0")));
+        range.formatted(JsonClient.base64("/services/pay/"), JsonClient.base64("/services/pay0")));
     api.rpc("auth/enable", "{}");
 
     assertThat(listed("services pay --user pay:x", "id")).containsExactly("a");

@@ -3,6 +3,7 @@ package io.mooring.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;
@@ -79,12 +80,12 @@ class ConsoleAccessTest {
 
   @TempDir static Path directory;
   private static TestNode node;
-  private static Http http;
+  private static JsonClient http;
 
   @BeforeAll
   static void start() {
     node = TestNode.start(directory, "memory", "--bcrypt-cost=4", "--cors=*");
-    http = new Http(node.clientPort());
+    http = new JsonClient(node.clientPort());
     Map.of(2, "azI=", 9, "ejk=")
         .forEach(
             (lease, key) -> {

@@ -2,6 +2,7 @@ package io.mooring.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -16,12 +17,12 @@ class ConsoleTest {
 
   @TempDir static Path directory;
   private static TestNode node;
-  private static Http http;
+  private static JsonClient http;
 
   @BeforeAll
   static void start() {
     node = TestNode.start(directory.resolve("on"), "memory");
-    http = new Http(node.clientPort());
+    http = new JsonClient(node.clientPort());
   }
 
   @AfterAll
@@ -99,7 +100,7 @@ class ConsoleTest {
     for (String flag : List.of("console", "enable-grpc-gateway")) {
       try (TestNode without =
           TestNode.start(directory.resolve(flag), "memory", "--" + flag + "=false")) {
-        Http off = new Http(without.clientPort());
+        JsonClient off = new JsonClient(without.clientPort());
         assertThat(off.send("GET /console/", "").statusCode()).isEqualTo(404);
         assertThat(off.send("GET /console/api/session", "").statusCode()).isEqualTo(404);
         assertThat(off.send("GET /", "", "Accept", "text/html").body()).contains("<h1>Mooring");

@@ -3,6 +3,7 @@ package io.mooring.console;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.JsonClient;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;
@@ -12,11 +13,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Fills a member and calls the console's routes as one user. Each character of a key is a byte. */
-record Store(Http http, String token) {
+record Store(JsonClient http) {
 
   /** Turns authentication on, and returns the store of root. */
   static Store withUsers(int port) {
-    Store nobody = new Store(new Http(port), "");
+    Store nobody = new Store(new JsonClient(port));
     nobody.addUser("root");
     nobody.rpc("auth/enable", new JsonObject());
     return nobody.login("root");
@@ -39,8 +40,7 @@ record Store(Http http, String token) {
   }
 
   private Store login(String name) {
-    JsonObject reply = rpc("auth/authenticate", JsonObject.of("name", name, "password", "p"));
-    return new Store(http, reply.getString("token"));
+    return new Store(http.login(name, "p"));
   }
 
   /** Returns the revision of the put. */
@@ -69,7 +69,7 @@ record Store(Http http, String token) {
   }
 
   JsonObject rpc(String path, JsonObject request) {
-    return ok(send("/v3/" + path, request));
+    return http.rpc(path, request);
   }
 
   JsonObject call(String route, JsonObject arguments) {
@@ -109,9 +109,7 @@ record Store(Http http, String token) {
   }
 
   private HttpResponse<String> send(String path, JsonObject body) {
-    return token.isEmpty()
-        ? http.send("POST " + path, body.encode())
-        : http.send("POST " + path, body.encode(), "Authorization", token);
+    return http.send("POST " + path, body.encode());
   }
 
   private static JsonObject ok(HttpResponse<String> reply) {

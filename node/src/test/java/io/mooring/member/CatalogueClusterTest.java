@@ -7,6 +7,7 @@ import io.mooring.base.Limits;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -103,10 +104,10 @@ class CatalogueClusterTest {
 
   private static void register(CatalogueClient api, int service) {
     String put = "{'request_put':{'key':'%s','value':'%s','lease':1}}";
-    String value = CatalogueClient.base64("{\"Addr\":\"h:1\"}");
+    String value = JsonClient.base64("{\"Addr\":\"h:1\"}");
     List<String> puts =
         IntStream.range(0, 100)
-            .mapToObj(id -> CatalogueClient.base64("/services/s" + service + "/" + id))
+            .mapToObj(id -> JsonClient.base64("/services/s" + service + "/" + id))
             .map(key -> put.formatted(key, value))
             .toList();
     api.rpc("kv/txn", "{'success':" + puts + "}");

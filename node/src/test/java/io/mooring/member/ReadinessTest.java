@@ -4,17 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.net.gateway.RawExchange;
 import io.mooring.net.http.MemberFixture;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -23,8 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The metrics URL calls a member ready only while its client URL accepts connections. */
 class ReadinessTest {
 
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final int clientPort = Tools.freePort();
   private final int metricsPort = Tools.freePort();
 
@@ -82,17 +78,16 @@ class ReadinessTest {
         "--listen-metrics-urls=http://127.0.0.1:" + metricsPort);
   }
 
-  private HttpResponse<String> get(String path) throws IOException, InterruptedException {
-    URI url = URI.create("http://127.0.0.1:" + metricsPort + path);
-    return http.send(HttpRequest.newBuilder(url).build(), BodyHandlers.ofString());
+  private HttpResponse<String> get(String path) {
+    return new JsonClient(metricsPort).get(path);
   }
 
   /** A connection alone says too little: a start binds each port briefly, to see if it is free. */
-  private boolean metricsUrlAnswers() throws InterruptedException {
+  private boolean metricsUrlAnswers() {
     try {
       get("/livez");
       return true;
-    } catch (IOException notYet) {
+    } catch (UncheckedIOException notYet) {
       return false;
     }
   }

@@ -7,10 +7,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.netty.GrpcSslContexts;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.net.gateway.JsonClient;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.CertifiedKey;
 import io.mooring.net.tls.TestAuthority;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
@@ -55,7 +55,7 @@ class SharedPortTest {
             "--cert-file=" + directory.resolve("server.crt"),
             "--key-file=" + directory.resolve("server.key"),
             "--trusted-ca-file=" + authority.write("ca.crt"));
-    JsonClient plain = new JsonClient(port, TIMEOUT);
+    JsonClient plain = new JsonClient(port);
     plain.post("/v3/auth/user/add", "{\"name\":\"root\",\"password\":\"secret\"}");
     plain.post("/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
     assertThat(plain.post("/v3/auth/enable", "").status()).isEqualTo(200);
@@ -90,8 +90,9 @@ class SharedPortTest {
 
   @Test
   void tlsDemandsACertificateOfTheCa() {
-    JsonClient anonymous = new JsonClient(port, TIMEOUT, authority.client());
-    assertThatThrownBy(() -> anonymous.post("/v3/kv/put", PUT)).isInstanceOf(IOException.class);
+    JsonClient anonymous = new JsonClient(port, authority.client());
+    assertThatThrownBy(() -> anonymous.post("/v3/kv/put", PUT))
+        .hasCauseInstanceOf(IOException.class);
   }
 
   @Test

@@ -3,14 +3,13 @@ package io.mooring.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.net.gateway.JsonClient;
-import io.mooring.net.gateway.JsonClient.Answer;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
+import io.mooring.testing.JsonClient;
+import io.mooring.testing.JsonClient.Answer;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,10 +36,7 @@ class TlsGatewayTest {
             "--key-file=" + directory.resolve("server.key"),
             "--trusted-ca-file=" + authority.write("ca.crt"))) {
       JsonClient client =
-          new JsonClient(
-              node.clientPort(),
-              Duration.ofSeconds(20),
-              authority.client(authority.issue("root", Use.CLIENT)));
+          new JsonClient(node.clientPort(), authority.client(authority.issue("root", Use.CLIENT)));
       assertThat(client.post("/v3/kv/put", PUT).status()).isEqualTo(200);
       String root = "{\"name\":\"root\",\"password\":\"secret\"}";
       client.post("/v3/auth/user/add", root);

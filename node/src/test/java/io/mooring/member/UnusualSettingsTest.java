@@ -2,13 +2,12 @@ package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.net.gateway.JsonClient;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Members serve with the extreme values that etcd accepts. */
 class UnusualSettingsTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String KEY = "{\"key\":\"" + JsonClient.base64("a") + "\"}";
   private static final String ROOT = "{\"name\":\"root\",\"password\":\"secret\"}";
 
@@ -42,7 +40,7 @@ class UnusualSettingsTest {
       })
   void aMemberServesAUser(String flags) throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb", flags.split(" "))) {
-      JsonClient client = new JsonClient(node.clientPort(), TIMEOUT);
+      JsonClient client = new JsonClient(node.clientPort());
       client.post("/v3/auth/user/add", ROOT);
       client.post("/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
       assertThat(client.post("/v3/auth/enable", "").status()).isEqualTo(200);

@@ -9,49 +9,33 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 
 /**
  * Calls the JSON API of a member's catalogue, and writes keys through its gateway. JSON may have
  * single quotes.
- *
- * @param headers names and values for each request
  */
-public record CatalogueClient(int port, List<String> headers) {
-
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+public record CatalogueClient(JsonClient http) {
 
   public CatalogueClient(int port) {
-    this(port, List.of("Content-Type", "application/json"));
+    this(new JsonClient(port).with("Content-Type", "application/json"));
+  }
+
+  public int port() {
+    return http.url().getPort();
   }
 
   public CatalogueClient with(String header, String value) {
-    List<String> all = new ArrayList<>(headers);
-    all.addAll(List.of(header, value));
-    return new CatalogueClient(port, all);
+    return new CatalogueClient(http.with(header, value));
   }
 
   /** Sends a request such as {@code GET services}, and returns when the response has begun. */
   public HttpResponse<InputStream> open(String line, String body) {
     String[] words = line.split(" ", 2);
     String path = words[1].startsWith("/") ? words[1] : "/catalogue/v1/" + words[1];
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-            .timeout(Duration.ofSeconds(30))
-            .method(words[0], HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
-    for (int i = 0; i < headers.size(); i += 2) {
-      request.setHeader(headers.get(i), headers.get(i + 1));
-    }
-    return HTTP.sendAsync(request.build(), BodyHandlers.ofInputStream()).join();
+    return http.send(words[0] + " " + path, body.replace('\'', '"'), BodyHandlers.ofInputStream());
   }
 
   /** Returns the status and the first line of a response. */
@@ -85,12 +69,11 @@ public record CatalogueClient(int port, List<String> headers) {
   }
 
   public JsonObject rpc(String path, String json) {
-    return call("POST /v3/" + path, json);
+    return http.rpc(path, json);
   }
 
   public void put(String key, String value, long lease) {
-    String json = "{'key':'%s','value':'%s','lease':%d}";
-    rpc("kv/put", json.formatted(base64(key), base64(value.replace('\'', '"')), lease));
+    http.put(key, value.replace('\'', '"'), lease);
   }
 
   /** Registers an instance in the layout of Kratos. */
@@ -100,11 +83,7 @@ public record CatalogueClient(int port, List<String> headers) {
   }
 
   public void delete(String key) {
-    rpc("kv/deleterange", "{'key':'" + base64(key) + "'}");
-  }
-
-  public static String base64(String text) {
-    return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
+    http.rpc("kv/deleterange", JsonClient.key(key));
   }
 
   /** The lines of a response. */

@@ -1,10 +1,5 @@
 package io.mooring.testing;
 
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -36,17 +31,7 @@ public final class MetricsPage {
 
   /** Returns the body at a path, whatever the HTTP status is. */
   public static String get(int port, String path) {
-    try {
-      HttpRequest request =
-          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
-      return HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .build()
-          .send(request, HttpResponse.BodyHandlers.ofString())
-          .body();
-    } catch (IOException | InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    return new JsonClient(port).get(path).body();
   }
 
   /** Returns the type of each family by its name. */

@@ -1,6 +1,6 @@
 package io.mooring.net.catalogue;
 
-import static io.mooring.testing.CatalogueClient.base64;
+import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.net.catalogue.CatalogueRoutes.Route;

@@ -1,17 +1,17 @@
 package io.mooring.net.gateway;
 
-import static io.mooring.net.gateway.JsonClient.base64;
+import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.net.gateway.JsonClient.Answer;
 import io.mooring.net.http.MemberFixture;
+import io.mooring.testing.JsonClient;
+import io.mooring.testing.JsonClient.Answer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,7 +31,7 @@ class GatewayIdentityTest {
   @BeforeEach
   void enableAuth() throws Exception {
     member = new MemberFixture(directory);
-    client = new JsonClient(member.wire.port(), Duration.ofSeconds(20));
+    client = new JsonClient(member.wire.port());
     assertOk(client.post("/v3/auth/user/add", "{\"name\":\"root\",\"password\":\"secret\"}"));
     assertOk(client.post("/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}"));
     assertOk(client.post("/v3/auth/enable", "{}"));

@@ -1,16 +1,16 @@
 package io.mooring.net.gateway;
 
-import static io.mooring.net.gateway.JsonClient.base64;
+import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.net.gateway.JsonClient.Answer;
 import io.mooring.net.http.MemberFixture;
+import io.mooring.testing.JsonClient;
+import io.mooring.testing.JsonClient.Answer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,7 @@ class JsonGatewayTest {
   @BeforeAll
   static void start() throws Exception {
     member = new MemberFixture(directory);
-    client = new JsonClient(member.wire.port(), Duration.ofSeconds(20));
+    client = new JsonClient(member.wire.port());
   }
 
   @AfterAll
@@ -160,8 +160,8 @@ class JsonGatewayTest {
   @Test
   @Covers("B44")
   void onlyPostAndOnlyKnownPaths() throws IOException {
-    assertError(client.send("GET", "/v3/kv/put", ""), 501, 12, "Method Not Allowed");
-    assertError(client.send("PUT", "/v3/kv/put", "{}"), 501, 12, "Method Not Allowed");
+    assertError(client.answer("GET /v3/kv/put", ""), 501, 12, "Method Not Allowed");
+    assertError(client.answer("PUT /v3/kv/put", "{}"), 501, 12, "Method Not Allowed");
     assertError(client.post("/v3/nope", "{}"), 404, 5, "Not Found");
     assertError(client.post("/v3/kv/put/", "{}"), 404, 5, "Not Found");
     assertError(client.post("/v3/kv/rangestream", "{}"), 404, 5, "Not Found");

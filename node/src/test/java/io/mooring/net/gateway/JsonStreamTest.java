@@ -13,12 +13,13 @@ import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.LockResponse;
-import io.mooring.net.gateway.JsonClient.Answer;
 import io.mooring.net.http.WireFixture;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
+import io.mooring.testing.JsonClient;
+import io.mooring.testing.JsonClient.Answer;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientAgent;
@@ -276,7 +277,7 @@ class JsonStreamTest {
 
   @Test
   void aLargeReplyArrivesWhole() throws Exception {
-    Answer answer = new JsonClient(wire.port(), Duration.ofSeconds(20)).post("/v3/kv/range", "{}");
+    Answer answer = new JsonClient(wire.port()).post("/v3/kv/range", "{}");
     assertThat(answer.body().getString("count")).isEqualTo("1");
     assertThat(answer.body().getJsonArray("kvs").getJsonObject(0).getBinary("value"))
         .isEqualTo(new byte[LARGE_BYTES]);
@@ -284,16 +285,14 @@ class JsonStreamTest {
 
   @Test
   void aCallThatWaitsHasAPlainReply() throws Exception {
-    Answer answer =
-        new JsonClient(wire.port(), Duration.ofSeconds(20))
-            .post("/v3/lock/lock", "{\"name\":\"YQ\"}");
+    Answer answer = new JsonClient(wire.port()).post("/v3/lock/lock", "{\"name\":\"YQ\"}");
     assertThat(answer.body()).isEqualTo(new JsonObject().put("key", "YQ=="));
     assertThat(answer.header("Content-Length")).isEqualTo("14");
   }
 
   @Test
   void anRpcThatIsNotServedIsUnimplemented() throws Exception {
-    Answer answer = new JsonClient(wire.port(), Duration.ofSeconds(20)).post("/v3/kv/put", "{}");
+    Answer answer = new JsonClient(wire.port()).post("/v3/kv/put", "{}");
     assertThat(answer.status()).isEqualTo(501);
     assertThat(answer.body())
         .isEqualTo(

@@ -1,13 +1,12 @@
 package io.mooring.it.cluster;
 
-import static io.mooring.net.gateway.JsonClient.base64;
+import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.net.gateway.JsonClient;
 import io.mooring.net.gateway.RawExchange;
+import io.mooring.testing.JsonClient;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
@@ -33,7 +32,7 @@ class GatewayIT {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3)) {
       int leader = cluster.awaitLeader();
       int port = cluster.clientPorts().get((leader + 1) % 3);
-      JsonClient client = new JsonClient(port, Duration.ofSeconds(5));
+      JsonClient client = new JsonClient(port).withTimeout(Duration.ofSeconds(5));
       String lease = client.post("/v3/lease/grant", "{\"TTL\":60}").body().getString("ID");
       assertThat(acquire(client, lease, "node1")).isTrue();
       assertThat(acquire(client, lease, "node2")).isFalse();
@@ -60,7 +59,7 @@ class GatewayIT {
   }
 
   /** Writes the leader key if it is absent, as Patroni does. */
-  private static boolean acquire(JsonClient client, String lease, String name) throws IOException {
+  private static boolean acquire(JsonClient client, String lease, String name) {
     JsonObject absent =
         new JsonObject()
             .put("key", LEADER_KEY)
@@ -78,7 +77,7 @@ class GatewayIT {
     return answer.getBoolean("succeeded", false);
   }
 
-  private static String renew(JsonClient client, String lease) throws IOException {
+  private static String renew(JsonClient client, String lease) {
     return client
         .post("/v3/lease/keepalive", "{\"ID\":\"" + lease + "\"}")
         .body()
@@ -86,7 +85,7 @@ class GatewayIT {
         .getString("TTL");
   }
 
-  private static String value(JsonClient client) throws IOException {
+  private static String value(JsonClient client) {
     JsonObject answer = client.post("/v3/kv/range", "{\"key\":\"" + LEADER_KEY + "\"}").body();
     return JsonClient.text(answer.getJsonArray("kvs").getJsonObject(0).getString("value"));
   }

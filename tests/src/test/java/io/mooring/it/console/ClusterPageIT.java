@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.cli.Terminal;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testkit.MooringCluster;
 import java.net.URI;
@@ -72,9 +73,9 @@ class ClusterPageIT {
             "snapshot",
             List.of("restore", file.toString(), "--data-dir=" + data, "--storage-engine=lmdb"));
     try (TestNode node = TestNode.start(data, "lmdb")) {
-      JsonCaller restored = new JsonCaller(URI.create("http://127.0.0.1:" + node.clientPort()), "");
-      assertThat(restored.rpc("kv/range", JsonCaller.key("/backup/key")).encode())
-          .contains(JsonCaller.base64(value));
+      JsonClient restored = new JsonClient(node.clientPort());
+      assertThat(restored.rpc("kv/range", JsonClient.key("/backup/key")).encode())
+          .contains(JsonClient.base64(value));
     }
   }
 
@@ -88,7 +89,7 @@ class ClusterPageIT {
             .flag("warning-unary-request-duration", "1ns")
             .start()) {
       URI url = cluster.leader().clientUrl();
-      JsonCaller.of(url, "root", "root").put("/secret/" + MARKUP, "v", 0);
+      new JsonClient(url).login("root", "root").put("/secret/" + MARKUP, "v", 0);
       String stopped = cluster.followers().get(0).name();
       cluster.followers().get(0).kill();
 

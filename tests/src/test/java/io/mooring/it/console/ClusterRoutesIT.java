@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.it.Release;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.ServerCluster;
+import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ class ClusterRoutesIT {
 
   @Test
   void anyUserGetsTheFiguresOfAllMembersFromOne() {
-    JsonCaller ann = JsonCaller.of(cluster.member(2).clientUrl(), "ann", "p");
+    JsonClient ann = new JsonClient(cluster.member(2).clientUrl()).login("ann", "p");
     ann.put("/ann/secret", "v", 0);
     for (int i = 0; i < ENGINES.size(); i++) {
       ClusterMember member = cluster.member(i);
@@ -66,7 +66,7 @@ class ClusterRoutesIT {
       await()
           .untilAsserted(
               () -> {
-                JsonObject row = ann.figuresOf(member.id());
+                JsonObject row = figuresOf(ann, member.id());
                 assertThat(row.getMap())
                     .containsEntry("state", "up")
                     .containsEntry("name", member.name())
@@ -81,14 +81,14 @@ class ClusterRoutesIT {
   @Test
   void aMemberThatHangsIsShownSoWithTheLagThatTheLeaderKnows() {
     ClusterMember hung = cluster.followers().get(0);
-    JsonCaller root = root(cluster.followers().get(1));
+    JsonClient root = root(cluster.followers().get(1));
     hung.pause();
     try {
       root.put("k", "v", 0);
       await()
           .untilAsserted(
               () -> {
-                JsonObject row = root.figuresOf(hung.id());
+                JsonObject row = figuresOf(root, hung.id());
                 assertThat(row.getString("state")).isIn("down", "silent");
                 assertThat(row.getLong("lag")).isPositive();
                 assertThat(row.containsKey("engine")).isFalse();
@@ -96,12 +96,12 @@ class ClusterRoutesIT {
     } finally {
       hung.resume();
     }
-    await().until(() -> root.figuresOf(hung.id()).getString("state").equals("up"));
+    await().until(() -> figuresOf(root, hung.id()).getString("state").equals("up"));
   }
 
   @Test
   void aFollowerMovesTheLeaderAndListsTheNewTerm() {
-    JsonCaller root = root(cluster.followers().get(0));
+    JsonClient root = root(cluster.followers().get(0));
     String to = Long.toHexString(cluster.followers().get(1).id());
     assertThat(root.call("POST /console/api/leader?to=1").getString("message"))
         .isEqualTo("etcdserver: bad leader transferee");
@@ -121,8 +121,8 @@ class ClusterRoutesIT {
   @Test
   void aSlowRequestOfAnotherMemberIsListedWithItsKeyAndCause() {
     ClusterMember leader = cluster.leader();
-    JsonCaller writer = root(leader);
-    JsonCaller root = root(cluster.followers().get(0));
+    JsonClient writer = root(leader);
+    JsonClient root = root(cluster.followers().get(0));
     cluster.followers().forEach(member -> member.slowDisk(Duration.ofMillis(250)));
     try {
       await()
@@ -142,9 +142,9 @@ class ClusterRoutesIT {
   @Test
   void aWatcherWhoseClientDoesNotReadIsListed() throws IOException {
     ClusterMember member = cluster.leader();
-    JsonCaller watcher = root(member);
-    JsonCaller root = root(cluster.followers().get(0));
-    JsonObject create = JsonCaller.key("/w/").put("range_end", JsonCaller.base64("/w0"));
+    JsonClient watcher = root(member);
+    JsonClient root = root(cluster.followers().get(0));
+    JsonObject create = JsonClient.key("/w/").put("range_end", JsonClient.base64("/w0"));
     String request = new JsonObject().put("create_request", create).encode();
     try (InputStream unread =
         watcher.send("POST /v3/watch", request, BodyHandlers.ofInputStream()).body()) {
@@ -158,7 +158,7 @@ class ClusterRoutesIT {
                 assertThat(streams).hasSize(1);
                 assertThat(streams.getJsonObject(0).getMap())
                     .containsEntry("shape", "prefix")
-                    .containsEntry("key", JsonCaller.base64("/w/"))
+                    .containsEntry("key", JsonClient.base64("/w/"))
                     .containsEntry("clientIsSlow", true);
               });
     }
@@ -167,8 +167,8 @@ class ClusterRoutesIT {
 
   @Test
   void aTicketGivesOneWholeBackupWithoutAToken() throws Exception {
-    JsonCaller root = root(cluster.member(0));
-    JsonCaller browser = new JsonCaller(root.member(), "");
+    JsonClient root = root(cluster.member(0));
+    JsonClient browser = new JsonClient(root.url());
     for (int i = 0; i < 4; i++) {
       root.put("/large/" + i, MEGABYTE, 0);
     }
@@ -197,10 +197,10 @@ class ClusterRoutesIT {
 
   @Test
   void aTicketIsWorthNoMoreThanItsUser() {
-    JsonCaller root = root(cluster.member(0));
+    JsonClient root = root(cluster.member(0));
     root.rpc("auth/user/add", new JsonObject().put("name", "eve").put("password", "p"));
     root.rpc("auth/user/grant", new JsonObject().put("user", "eve").put("role", "root"));
-    String link = backupLink(JsonCaller.of(root.member(), "eve", "p"));
+    String link = backupLink(new JsonClient(root.url()).login("eve", "p"));
     root.rpc("auth/user/revoke", new JsonObject().put("name", "eve").put("role", "root"));
     assertThat(root.call(link).getString("message")).isEqualTo("etcdserver: permission denied");
   }
@@ -216,7 +216,7 @@ class ClusterRoutesIT {
             .memoryBudget(32 << 20)
             .start()) {
       ClusterMember behind = slow.followers().get(0);
-      JsonCaller caller = new JsonCaller(slow.followers().get(1).clientUrl(), "");
+      JsonClient caller = new JsonClient(slow.followers().get(1).clientUrl());
       long leader = slow.leader().id();
       slow.partition(behind);
       for (int i = 0; i < 16; i++) {
@@ -226,12 +226,12 @@ class ClusterRoutesIT {
       await()
           .untilAsserted(
               () -> {
-                JsonArray sending = caller.figuresOf(leader).getJsonArray("sendingSnapshots");
+                JsonArray sending = figuresOf(caller, leader).getJsonArray("sendingSnapshots");
                 assertThat(sending).hasSize(1);
                 assertThat(sending.getJsonObject(0).getString("to"))
                     .isEqualTo(Long.toHexString(behind.id()));
                 assertThat(sending.getJsonObject(0).getLong("sent")).isPositive();
-                assertThat(caller.figuresOf(behind.id()).getBoolean("receivingSnapshot")).isTrue();
+                assertThat(figuresOf(caller, behind.id()).getBoolean("receivingSnapshot")).isTrue();
               });
     }
   }
@@ -242,10 +242,9 @@ class ClusterRoutesIT {
     command.add("--storage-engine=memory");
     List<Program> programs = List.of(Program.mooring("memory"), new Program("previous", command));
     try (ServerCluster mixed = ServerCluster.start(temp, programs)) {
-      JsonCaller caller =
-          new JsonCaller(URI.create("http://127.0.0.1:" + mixed.clientPorts().get(0)), "");
+      JsonClient caller = new JsonClient(mixed.clientPorts().get(0));
       long older = mixed.memberId(1);
-      await().until(() -> caller.figuresOf(older).getString("state").equals("older"));
+      await().until(() -> figuresOf(caller, older).getString("state").equals("older"));
       if (mixed.awaitLeader() == 0) {
         assertThat(caller.call("POST /console/api/leader?to=" + Long.toHexString(older)).getMap())
             .isEmpty();
@@ -261,16 +260,25 @@ class ClusterRoutesIT {
     }
   }
 
-  private static JsonCaller root(ClusterMember member) {
-    return JsonCaller.of(member.clientUrl(), "root", "p");
+  private static JsonClient root(ClusterMember member) {
+    return new JsonClient(member.clientUrl()).login("root", "p");
   }
 
-  private static String backupLink(JsonCaller caller) {
+  /** Returns what the route {@code members} says of a member. */
+  private static JsonObject figuresOf(JsonClient caller, long memberId) {
+    return caller.call("GET /console/api/members").getJsonArray("members").stream()
+        .map(JsonObject.class::cast)
+        .filter(row -> row.getString("id").equals(Long.toHexString(memberId)))
+        .findAny()
+        .orElseThrow();
+  }
+
+  private static String backupLink(JsonClient caller) {
     return "GET /console/api/backup?ticket="
         + caller.call("POST /console/api/backup/ticket").getString("ticket");
   }
 
-  private static JsonArray activity(JsonCaller caller, ClusterMember member, String part) {
+  private static JsonArray activity(JsonClient caller, ClusterMember member, String part) {
     JsonObject all = caller.call("GET /console/api/members/activity").getJsonObject("members");
     assertThat(all.getMap()).containsKey(Long.toHexString(member.id()));
     return all.getJsonObject(Long.toHexString(member.id())).getJsonArray(part);

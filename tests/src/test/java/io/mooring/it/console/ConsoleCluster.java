@@ -1,20 +1,15 @@
 package io.mooring.it.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.mooring.testing.JsonClient.base64;
 
 import io.mooring.base.TemporaryDirectory;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.ServerCluster;
+import io.mooring.testing.JsonClient;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -22,9 +17,6 @@ import java.util.stream.Stream;
 
 /** Real members for a browser, on lmdb, rocksdb and memory in turn. They are numbered from 0. */
 final class ConsoleCluster implements AutoCloseable {
-
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private final TemporaryDirectory directory;
   private final ServerCluster servers;
@@ -73,17 +65,9 @@ final class ConsoleCluster implements AutoCloseable {
 
   /** Calls the gateway of a living member, as root once there are users. The call must succeed. */
   JsonObject rpc(String path, JsonObject body) {
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(url(living().findFirst().orElseThrow()) + "/v3/" + path))
-            .timeout(Duration.ofSeconds(30))
-            .POST(HttpRequest.BodyPublishers.ofString(body.encode()));
-    if (!rootToken.isEmpty()) {
-      request.header("Authorization", rootToken);
-    }
-    HttpResponse<String> reply =
-        HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
-    assertThat(reply.statusCode()).as("%s: %s", path, reply.body()).isEqualTo(200);
-    return new JsonObject(reply.body());
+    JsonClient client =
+        new JsonClient(servers.clientPorts().get(living().findFirst().orElseThrow()));
+    return (rootToken.isEmpty() ? client : client.with("Authorization", rootToken)).rpc(path, body);
   }
 
   void put(String key, String value) {
@@ -127,10 +111,6 @@ final class ConsoleCluster implements AutoCloseable {
     rootToken =
         rpc("auth/authenticate", JsonObject.of("name", "root", "password", "root"))
             .getString("token");
-  }
-
-  static String base64(String text) {
-    return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }
 
   private IntStream living() {

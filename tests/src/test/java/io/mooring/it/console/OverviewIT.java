@@ -2,6 +2,7 @@ package io.mooring.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.JsonClient;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -33,8 +34,7 @@ class OverviewIT {
     browser.click(".tiles a");
     browser.awaitText("mc-services-page", markup, "10.0.0.1:80");
     cluster.rpc(
-        "kv/deleterange",
-        JsonObject.of("key", ConsoleCluster.base64("/services/" + markup + "/1")));
+        "kv/deleterange", JsonObject.of("key", JsonClient.base64("/services/" + markup + "/1")));
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.mooring.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.JsonClient;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
 import java.util.function.Predicate;
@@ -25,7 +26,7 @@ class ProxyIT {
       browser.awaitText("main", "through the proxy");
       browser.visit("about:blank");
     } finally {
-      cluster.rpc("kv/deleterange", JsonObject.of("key", ConsoleCluster.base64("/proxied")));
+      cluster.rpc("kv/deleterange", JsonObject.of("key", JsonClient.base64("/proxied")));
     }
   }
 
@@ -34,7 +35,7 @@ class ProxyIT {
     browser.allowFailedRequests();
     Predicate<HttpServerRequest> basic =
         request -> {
-          String expected = "Basic " + ConsoleCluster.base64(BASIC_USER);
+          String expected = "Basic " + JsonClient.base64(BASIC_USER);
           if (expected.equals(request.getHeader("Authorization"))) {
             return true;
           }

@@ -3,6 +3,7 @@ package io.mooring.it.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.testing.JsonClient;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -99,7 +100,7 @@ class ServicesPageIT {
             .flag("dns-prefixes", "/services/")
             .start()) {
       URI url = cluster.member(0).clientUrl();
-      JsonCaller root = JsonCaller.of(url, "root", "root");
+      JsonClient root = new JsonClient(url).login("root", "root");
       root.put("/services/secret/a", instance("secret", "10.9.9.9:80", "z"), 0);
       browser.allowFailedRequests();
       browser.open(url.toString(), "services");
@@ -171,7 +172,7 @@ class ServicesPageIT {
   private static int controls(ConsoleCluster cluster, String service) {
     String directory = "/mooring/registry/control/" + service;
     JsonObject range =
-        JsonCaller.key(directory + "/").put("range_end", JsonCaller.base64(directory + "0"));
+        JsonClient.key(directory + "/").put("range_end", JsonClient.base64(directory + "0"));
     return cluster.rpc("kv/range", range).getJsonArray("kvs", new JsonArray()).size();
   }
 

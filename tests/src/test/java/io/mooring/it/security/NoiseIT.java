@@ -7,15 +7,13 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -136,10 +134,7 @@ class NoiseIT {
     return ServerProcess.url(port);
   }
 
-  private HttpResponse<String> get(String path) throws IOException, InterruptedException {
-    return HttpClient.newHttpClient()
-        .send(
-            HttpRequest.newBuilder(URI.create(url(metricsPort) + path)).build(),
-            HttpResponse.BodyHandlers.ofString());
+  private HttpResponse<String> get(String path) {
+    return new JsonClient(metricsPort).get(path);
   }
 }

@@ -12,14 +12,11 @@ import io.mooring.auth.KeyFiles;
 import io.mooring.it.ServerProcess;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import io.mooring.testing.Users;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -99,13 +96,15 @@ class SecretsIT {
       }
       for (int port : new int[] {clientPort, metricsPort, peerPort}) {
         for (String page : OPEN_PAGES) {
-          assertThat(get(port, page).body())
+          assertThat(new JsonClient(port).get(page).body())
               .as(page)
               .doesNotContain(secrets)
               .doesNotContain(temp.toString());
         }
         for (String page : CLOSED_PAGES) {
-          assertThat(get(port, page).statusCode()).as("%d %s", port, page).isEqualTo(404);
+          assertThat(new JsonClient(port).get(page).statusCode())
+              .as("%d %s", port, page)
+              .isEqualTo(404);
         }
       }
       server.sigterm();
@@ -136,14 +135,5 @@ class SecretsIT {
             "--metrics=extensive",
             "--log-format=console",
             "--log-level=debug"));
-  }
-
-  private static HttpResponse<String> get(int port, String page) throws Exception {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(ServerProcess.url(port) + page)).build();
-    return HttpClient.newBuilder()
-        .version(HttpClient.Version.HTTP_1_1)
-        .build()
-        .send(request, HttpResponse.BodyHandlers.ofString());
   }
 }

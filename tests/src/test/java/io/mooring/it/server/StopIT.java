@@ -13,13 +13,10 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.cli.process.NotifySocket;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,10 +66,7 @@ class StopIT {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
       client.call(PUT, put("a"), PutResponse.getDefaultInstance()).value();
-      HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-      URI health = URI.create(ServerProcess.url(server.clientPort()) + "/health");
-      HttpRequest ask = HttpRequest.newBuilder(health).build();
-      assertThat(http.send(ask, HttpResponse.BodyHandlers.ofString()).statusCode()).isEqualTo(200);
+      assertThat(new JsonClient(server.clientPort()).get("/health").statusCode()).isEqualTo(200);
       assertThat(endOf(server)).isLessThan(Duration.ofSeconds(1));
       assertThat(server.output()).contains("stopped");
     }
