@@ -42,7 +42,7 @@ class DeferredReadsTest {
       second.budget = () -> InlineReadBudget.of(random.nextInt(4), random.nextInt(100));
       third.budget = InlineReadBudget::unwanted;
       for (int i = 0; i < 600; i++) {
-        commands.revision = first.machine.revision();
+        commands.seen(first.machine.revision());
         Command command = commands.command(first.term);
         if ((command.hasPut() && Validation.put(command.getPut()) != null)
             || (command.hasTxn() && Validation.txn(command.getTxn(), 128) != null)) {

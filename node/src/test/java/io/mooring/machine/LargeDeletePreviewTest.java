@@ -161,7 +161,7 @@ class LargeDeletePreviewTest {
   }
 
   private static Command next(RandomCommands commands, MachineFixture plain) {
-    commands.revision = plain.machine.revision();
+    commands.seen(plain.machine.revision());
     while (true) {
       Command command = commands.command(plain.term);
       if ((!command.hasPut() || Validation.put(command.getPut()) == null)

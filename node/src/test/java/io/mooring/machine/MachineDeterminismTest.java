@@ -35,7 +35,7 @@ class MachineDeterminismTest {
         MachineFixture second = new MachineFixture(secondDirectory)) {
       first.effects.wantsPrevious = false;
       for (int i = 0; i < 400; i++) {
-        commands.revision = first.machine.revision();
+        commands.seen(first.machine.revision());
         Command command = commands.command(first.term);
         if (command.hasPut() && Validation.put(command.getPut()) != null) {
           continue;

@@ -87,7 +87,7 @@ class MachineModelTest {
     RandomCommands commands = new RandomCommands(seed);
     int repeating = 0;
     for (int i = 0; i < 500; i++) {
-      TxnRequest txn = commands.txn(0);
+      TxnRequest txn = commands.txn(3);
       WireError refusal = Validation.txn(txn, 128);
       if (refusal == null || refusal == EtcdError.DUPLICATE_KEY) {
         boolean expected =
@@ -118,7 +118,7 @@ class MachineModelTest {
 
     void play() {
       for (int i = 0; i < COMMANDS; i++) {
-        commands.revision = model.revision();
+        commands.seen(model.revision());
         step(name + ", command " + i);
         if (random.nextInt(8) == 0) {
           fixture.commit();
@@ -224,7 +224,7 @@ class MachineModelTest {
     }
 
     private void readOnlyTxn(String as) {
-      TxnRequest request = commands.txn(9);
+      TxnRequest request = commands.txn(0);
       if (Validation.txn(request, 128) != null || !TxnShape.readOnly(request)) {
         return;
       }

@@ -102,7 +102,7 @@ class StateHashTest {
       members.forEach(member -> member.apply(ScriptParser.command(line)));
     }
     for (int i = 0; i < 300; i++) {
-      commands.revision = first.machine.revision();
+      commands.seen(first.machine.revision());
       Command command = commands.command(1);
       if ((command.hasPut() && Validation.put(command.getPut()) != null)
           || (command.hasTxn() && Validation.txn(command.getTxn(), 128) != null)) {

@@ -31,15 +31,29 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import java.util.Random;
 
 /**
- * Generates random KV and Lease calls from a seed. Most are valid, some use values at the limits,
- * and some are invalid.
+ * Generates random KV and Lease calls from a seed. They have few keys, values and leases, so they
+ * often affect each other. Most are valid, some use values at the limits, and some are invalid.
  */
 public final class RandomCalls {
 
   private static final String[] KEYS = {
-    "a", "aa", "ab", "b", "ba", "bb", "c", "ca", "d", "\u0000", "a\u0000", "\u00ff"
+    "a",
+    "aa",
+    "ab",
+    "b",
+    "ba",
+    "b\u00ff",
+    "c",
+    "d",
+    "\0",
+    "a\0",
+    "a\0b",
+    "\u00ff",
+    "\u00ff\u00ff",
+    "longer-key"
   };
   private static final int MAX_LEASE = 8;
+  private static final int UNKNOWN_ENUM = 9;
 
   private final Random random;
 
@@ -78,17 +92,21 @@ public final class RandomCalls {
     }
     if (dice < 83) {
       return new Call(
-          "etcdserverpb.KV/Txn", txn(chance(50) ? 2 : 0), TxnResponse.getDefaultInstance());
+          "etcdserverpb.KV/Txn",
+          chance(50) ? txn(2, false) : txn(0, true),
+          TxnResponse.getDefaultInstance());
     }
     if (dice < 86) {
       return new Call(
-          "etcdserverpb.KV/Compact",
-          CompactionRequest.newBuilder()
-              .setRevision(chance(80) ? Math.max(1, revision - random.nextInt(60)) : revision())
-              .build(),
-          CompactionResponse.getDefaultInstance());
+          "etcdserverpb.KV/Compact", compaction(), CompactionResponse.getDefaultInstance());
     }
     return lease();
+  }
+
+  public CompactionRequest compaction() {
+    return CompactionRequest.newBuilder()
+        .setRevision(chance(80) ? Math.max(1, revision - random.nextInt(60)) : revision())
+        .build();
   }
 
   private Call lease() {
@@ -97,7 +115,7 @@ public final class RandomCalls {
       return new Call(
           "etcdserverpb.Lease/LeaseGrant",
           LeaseGrantRequest.newBuilder()
-              .setID(1 + random.nextInt(MAX_LEASE))
+              .setID(leaseId())
               .setTTL(chance(90) ? 5000 + random.nextInt(1000) : 9_000_000_001L)
               .build(),
           LeaseGrantResponse.getDefaultInstance());
@@ -105,7 +123,7 @@ public final class RandomCalls {
     if (dice < 6) {
       return new Call(
           "etcdserverpb.Lease/LeaseRevoke",
-          LeaseRevokeRequest.newBuilder().setID(1 + random.nextInt(MAX_LEASE)).build(),
+          LeaseRevokeRequest.newBuilder().setID(leaseId()).build(),
           LeaseRevokeResponse.getDefaultInstance());
     }
     if (dice < 7) {
@@ -119,7 +137,7 @@ public final class RandomCalls {
       return new Call(
           "etcdserverpb.Lease/LeaseTimeToLive",
           LeaseTimeToLiveRequest.newBuilder()
-              .setID(1 + random.nextInt(MAX_LEASE))
+              .setID(leaseId())
               .setKeys(random.nextBoolean())
               .build(),
           LeaseTimeToLiveResponse.getDefaultInstance());
@@ -135,7 +153,7 @@ public final class RandomCalls {
    *
    * @param keeping whether the put may ask to keep the current value or lease
    */
-  private PutRequest put(boolean keeping) {
+  public PutRequest put(boolean keeping) {
     PutRequest.Builder put = PutRequest.newBuilder().setPrevKv(random.nextBoolean());
     if (!chance(2)) {
       put.setKey(key());
@@ -147,15 +165,15 @@ public final class RandomCalls {
       put.setIgnoreLease(true);
     }
     if (!put.getIgnoreValue() || chance(10)) {
-      put.setValue(ByteString.copyFromUtf8("v" + random.nextInt(20)));
+      put.setValue(value());
     }
     if (chance(20) && (!put.getIgnoreLease() || chance(10))) {
-      put.setLease(1 + random.nextInt(MAX_LEASE));
+      put.setLease(leaseId());
     }
     return put.build();
   }
 
-  private RangeRequest range() {
+  public RangeRequest range() {
     RangeRequest.Builder range = RangeRequest.newBuilder();
     if (!chance(2)) {
       range.setKey(key());
@@ -189,26 +207,23 @@ public final class RandomCalls {
     return range.build();
   }
 
-  private DeleteRangeRequest delete() {
+  public DeleteRangeRequest delete() {
     DeleteRangeRequest.Builder delete =
         DeleteRangeRequest.newBuilder().setPrevKv(random.nextBoolean());
     if (!chance(2)) {
       delete.setKey(key());
     }
-    return delete.setRangeEnd(end(delete.getKey())).build();
+    return delete.setRangeEnd(chance(50) ? end(delete.getKey()) : ByteString.EMPTY).build();
   }
 
   /**
-   * Creates a transaction with the given number of nested levels. Only a transaction without nested
-   * ones may contain puts that keep the current value or lease: etcd 3.4 checks such puts against
-   * the state before the transaction, and panics if a nested delete has removed the key in the
-   * meantime.
+   * Creates a transaction with the given number of nested levels.
+   *
+   * @param keeping whether its puts may keep the current value or lease. etcd 3.4 checks such puts
+   *     against the state before the transaction, and panics if a nested delete has removed the key
+   *     in the meantime
    */
-  private TxnRequest txn(int depth) {
-    return txn(depth, depth == 0);
-  }
-
-  private TxnRequest txn(int depth, boolean keeping) {
+  public TxnRequest txn(int depth, boolean keeping) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = random.nextInt(3); i > 0; i--) {
       txn.addCompare(compare());
@@ -241,21 +256,34 @@ public final class RandomCalls {
     Compare.Builder compare =
         Compare.newBuilder()
             .setKey(key())
-            .setResultValue(random.nextInt(CompareResult.values().length - 1));
+            .setResultValue(
+                chance(5) ? UNKNOWN_ENUM : random.nextInt(CompareResult.values().length - 1));
     if (chance(15)) {
       compare.setRangeEnd(end(compare.getKey()));
     }
     CompareTarget target = CompareTarget.forNumber(random.nextInt(5));
-    compare.setTarget(target);
+    // Sometimes the target is unknown, or the operand is that of another one.
+    compare.setTargetValue(
+        chance(5) ? UNKNOWN_ENUM : chance(20) ? random.nextInt(5) : target.getNumber());
     switch (target) {
       case VERSION -> compare.setVersion(random.nextInt(3));
       case CREATE -> compare.setCreateRevision(chance(50) ? 0 : revision());
       case MOD -> compare.setModRevision(chance(30) ? 0 : revision());
-      case VALUE -> compare.setValue(ByteString.copyFromUtf8("v" + random.nextInt(20)));
+      case VALUE -> compare.setValue(value());
       case LEASE -> compare.setLease(random.nextInt(MAX_LEASE));
       case UNRECOGNIZED -> throw new IllegalStateException();
     }
     return compare.build();
+  }
+
+  private ByteString value() {
+    return chance(8)
+        ? ByteString.copyFrom(new byte[200])
+        : ByteString.copyFromUtf8(String.valueOf(random.nextInt(5)).repeat(random.nextInt(3)));
+  }
+
+  public long leaseId() {
+    return 1L + random.nextInt(MAX_LEASE);
   }
 
   /** Returns one of a few keys, so that calls often use the same key. */
