@@ -47,7 +47,7 @@ class EmbeddingGuideTest {
             .engine("rocksdb")
             .clientUrls("http://127.0.0.1:2379")
             .autoCompaction(Duration.ofHours(1))
-            .set("max-txn-ops", "256")
+            .flag("max-txn-ops", "256")
             .memoryBudget(512L << 20)
             .eventLoops(2)
             .onFatal(fault -> log.error("the store has stopped", fault))

@@ -25,7 +25,7 @@ public final class Locks {
     BlockingClient store = client.blocking();
     try (Hold hold = store.acquire(client.lock("/locks/account"))) {
       long balance = store.get("/account", Codec.LONG).orElse(0L) + amount;
-      BlockingClient.await(hold.execute(Put.of("/account", balance, Codec.LONG)));
+      store.execute(hold, Put.of("/account", balance, Codec.LONG));
       return balance;
     }
   }

@@ -14,14 +14,14 @@ public final class Metadata {
 
   public static void main(String[] endpoints) {
     try (MooringClient client = MooringClient.connect(endpoints)) {
-      client.blocking().put("/settings/colour", "blue");
+      BlockingClient store = client.blocking();
+      store.put("/settings/colour", "blue");
 
-      try (PrefixCache<String> settings = client.cache("/settings/", Codec.STRING)) {
-        BlockingClient.await(settings.ready());
+      try (PrefixCache<String> settings = store.cache("/settings/", Codec.STRING)) {
         System.out.println("the colour is " + settings.get("/settings/colour").orElse("grey"));
         settings.addListener(all -> System.out.println("the settings are " + all));
 
-        System.out.println("this is order " + nextNumber(client.blocking(), "/orders/last"));
+        System.out.println("this is order " + nextNumber(store, "/orders/last"));
       }
     }
   }

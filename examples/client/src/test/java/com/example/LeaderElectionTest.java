@@ -3,13 +3,13 @@ package com.example;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.mooring.client.Candidate;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Watch;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringTest;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
@@ -25,21 +25,16 @@ class LeaderElectionTest {
       second.watch(
           Watch.key("/schedule").withListing(),
           update -> update.events().forEach(it -> schedules.add(it.keyValue().value().toString())));
-      CompletableFuture<Void> firstCandidate;
+      Candidate firstCandidate;
       try (MooringClient first = MooringClient.connect(url)) {
-        firstCandidate = stand(first, "first");
+        firstCandidate = LeaderElection.stand(first, "first");
         assertEquals("made by first", schedules.poll(60, SECONDS));
         cluster.advance(Duration.ofMinutes(1));
         assertEquals("made by first", schedules.poll(60, SECONDS));
-        stand(second, "second");
+        LeaderElection.stand(second, "second");
       }
       assertEquals("made by second", schedules.poll(60, SECONDS));
-      firstCandidate.get(60, SECONDS);
+      firstCandidate.ended().get(60, SECONDS);
     }
-  }
-
-  private static CompletableFuture<Void> stand(MooringClient client, String name) {
-    return CompletableFuture.runAsync(
-        () -> LeaderElection.stand(client, name), task -> new Thread(task).start());
   }
 }

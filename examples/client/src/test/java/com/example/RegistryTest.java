@@ -26,11 +26,11 @@ class RegistryTest {
               .zone("eu-1")
               .status(Status.STARTING)
               .build();
-      Registration registration = BlockingClient.await(client.registry().register(instance));
-      BlockingClient.await(registration.setStatus(Status.UP));
+      BlockingClient store = client.blocking();
+      Registration registration = store.register(instance);
+      store.setStatus(registration, Status.UP);
 
-      Discovery pay = client.registry().discover("pay", all -> System.out.println("pay: " + all));
-      BlockingClient.await(pay.ready());
+      Discovery pay = store.discover("pay", all -> System.out.println("pay: " + all));
       List<ServiceInstance> instances = pay.instances();
       assertEquals(List.of(registration.instance()), instances);
     }

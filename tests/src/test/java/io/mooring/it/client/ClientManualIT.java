@@ -49,8 +49,7 @@ class ClientManualIT {
       KeyValue size = store.get("/config/pool-size").orElseThrow();
       store.executeOnce(Txn.when(Compare.unchanged(size)).then(Put.of("/config/pool-size", "32")));
 
-      PrefixCache<Long> config = client.cache("/config/", Codec.LONG);
-      BlockingClient.await(config.ready());
+      PrefixCache<Long> config = store.cache("/config/", Codec.LONG);
       show(config.snapshot()); // {/config/pool-size=32}, and it follows every change
     }
     assertThat(shown).containsExactly(Map.of("/config/pool-size", 32L));
@@ -60,10 +59,9 @@ class ClientManualIT {
   void transactionWatchAndSession() {
     try (MooringClient client = MooringClient.connect(endpoints)) {
       BlockingClient store = client.blocking();
-      Watcher watcher = client.watch(Watch.prefix("/jobs/"), update -> show(update.events()));
-      BlockingClient.await(watcher.ready());
+      Watcher watcher = store.watch(Watch.prefix("/jobs/"), update -> show(update.events()));
 
-      Session session = BlockingClient.await(client.openSession(Duration.ofSeconds(15)));
+      Session session = store.openSession(Duration.ofSeconds(15));
       session.addListener(state -> show(state));
       store.execute(Put.of("/jobs/7/owner", "worker-1").withLease(session.leaseId()));
 
@@ -77,6 +75,7 @@ class ClientManualIT {
 
       Waits.until(() -> shown.size() >= 3);
       assertThat(shown).contains(Bytes.of("worker-1"), Session.State.ACTIVE);
+      watcher.close();
     }
   }
 
