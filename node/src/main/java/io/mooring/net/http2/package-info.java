@@ -10,8 +10,7 @@
  * </pre>
  *
  * <p>The streams of Netty and Vert.x would do the same, with a promise and several buffers for each
- * frame. They took four fifths of the processor time of a small call;
- * docs/internals/architecture.md has the figures.
+ * frame. That would be most of the processor time of a small call.
  *
  * <p>Everything here is confined to the event loop of its connection, and knows nothing of gRPC.
  *
