@@ -468,7 +468,7 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
+              <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -745,10 +745,13 @@
         <commit>HEAD</commit>
         <spotless.check.skip>false</spotless.check.skip>
         <test.volume>-Dmooring.seeds=80 -Dsim.seeds=16 -Dcheck.histories=6000 -Dfuzz.factor=6 -Dmutants.commit=${commit}</test.volume>
-        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF</errorprone.common>
+        <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
+        <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
+        <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>
+        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.design} ${errorprone.taste}</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
-        <!-- Tests need no type annotations: a null fails the test. -->
-        <errorprone.tests>${errorprone.common} -Xep:NullAway:OFF</errorprone.tests>
+        <!-- Tests need no type annotations: a null fails the test. Their numbers are small, and their host is loopback. -->
+        <errorprone.tests>${errorprone.common} -Xep:NullAway:OFF -Xep:AddressSelection:OFF -Xep:IntLongMath:OFF -Xep:NarrowCalculation:OFF</errorprone.tests>
       </properties>
     </profile>
     <profile>
@@ -860,7 +863,7 @@
                 <id>default-testCompile</id>
                 <configuration>
                   <compilerArgs combine.self="override">
-                    <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
+                    <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <arg>${errorprone.tests}</arg>

@@ -121,6 +121,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
   }
 
   @SafeVarargs
+  @SuppressWarnings("varargs") // the array is only read
   private static List<String> hosts(List<URI>... urls) {
     return Stream.of(urls)
         .flatMap(List::stream)

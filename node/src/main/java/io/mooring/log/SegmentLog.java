@@ -346,6 +346,7 @@ public final class SegmentLog {
   }
 
   /** Encodes a group into the buffer; returns the state of the log after it. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private LogTail encode(Append append, long bytes) {
     if (buffer.capacity() < bytes) {
       buffer = ByteBuffer.allocateDirect(Math.toIntExact(Math.max(bytes, BUSY_BUFFER_BYTES)));

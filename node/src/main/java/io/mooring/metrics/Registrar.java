@@ -139,6 +139,7 @@ public final class Registrar {
           }
 
           @Override
+          @SuppressWarnings("deprecation") // the registry refuses a repeated name by it
           public String getPrometheusName() {
             return name;
           }

@@ -70,6 +70,7 @@ public final class RangeReader {
    * compared by identity: only this failure is repeated on a newer view, not a transaction that
    * itself names a compacted revision.
    */
+  @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final EtcdException COMPACTED_DURING_READ = EtcdError.COMPACTED.exception();
 
   private final Loop loop;

@@ -63,7 +63,7 @@ public final class ConfigBuilder<R extends Record> {
     } catch (InvocationTargetException invalid) {
       throw new IllegalArgumentException(invalid.getCause());
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError(e);
+      throw new LinkageError(e.getMessage(), e);
     }
   }
 
@@ -74,7 +74,7 @@ public final class ConfigBuilder<R extends Record> {
       replace.setAccessible(true);
       return ((SerializedLambda) replace.invoke(component)).getImplMethodName();
     } catch (ReflectiveOperationException e) {
-      throw new AssertionError(e);
+      throw new LinkageError(e.getMessage(), e);
     }
   }
 }

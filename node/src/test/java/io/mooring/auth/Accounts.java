@@ -39,6 +39,7 @@ public final class Accounts implements AutoCloseable {
     enable();
   }
 
+  @SuppressWarnings("DoNotCallSuggester") // it is a handler
   public static void fatal(String where, Throwable cause) {
     throw new AssertionError(where, cause);
   }

@@ -234,7 +234,9 @@ class JwtTokensTest {
     for (int length = 0; length < token.length(); length++) {
       assertThat(verify(tokens, token.substring(0, length))).as("cut after %s", length).isNull();
     }
-    String deep = Base64.getUrlEncoder().encodeToString("{\"a\":[".repeat(1_500).getBytes());
+    String deep =
+        Base64.getUrlEncoder()
+            .encodeToString("{\"a\":[".repeat(1_500).getBytes(StandardCharsets.UTF_8));
     for (String other :
         new String[] {
           token + ".",

@@ -143,6 +143,7 @@ class FileFuzzTest {
     return contents;
   }
 
+  @SuppressWarnings("JavaUtilDate") // Bouncy Castle's API
   private static void writeRevocations(Path file) throws Exception {
     X509v2CRLBuilder list = new X509v2CRLBuilder(new X500Name("CN=clients"), new Date());
     list.addCRLEntry(BigInteger.TEN, new Date(), 0);

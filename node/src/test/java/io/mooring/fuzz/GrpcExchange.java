@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
@@ -87,7 +88,8 @@ final class GrpcExchange implements AutoCloseable {
     int stream = in.readInt();
     byte[] payload = in.readNBytes(length);
     if (type == Http2Bytes.GOAWAY) {
-      throw new AssertionError("the member closes: " + new String(payload, 8, length - 8));
+      throw new AssertionError(
+          "the member closes: " + new String(payload, 8, length - 8, StandardCharsets.UTF_8));
     }
     boolean ends =
         (type == Http2Bytes.HEADERS || type == Http2Bytes.DATA)

@@ -31,7 +31,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -139,9 +138,7 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
   byte[] content() {
     try (Snapshot snapshot = apply.view().engine().snapshot()) {
       TransferWriter writer = new TransferWriter(snapshot, 1 << 16);
-      List<byte[]> chunks = new ArrayList<>();
       for (byte[] next = writer.nextChunk(); next != null; ) {
-        chunks.add(next);
         next = writer.nextChunk();
       }
       return writer.contentDigest();

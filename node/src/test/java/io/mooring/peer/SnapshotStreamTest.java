@@ -136,7 +136,7 @@ class SnapshotStreamTest {
   @Test
   @Tag("long")
   void repeatedRefusalsAreReportedAfterGrowingDelays() {
-    StuckSink sink = receive(Integer.MAX_VALUE);
+    receive(Integer.MAX_VALUE);
     connect(one, two.url());
     List<Long> endedNs = new CopyOnWriteArrayList<>();
     // Like Raft, request a new snapshot when the last one has ended.

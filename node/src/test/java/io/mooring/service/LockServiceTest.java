@@ -100,6 +100,7 @@ class LockServiceTest {
   }
 
   @Test
+  @SuppressWarnings("CollectionUndefinedEquality") // identity is meant
   void locksAreHeldInTheOrderOfTheCalls() {
     LockResponse first = get(client.lock("a", client.grant()));
     List<Future<LockResponse>> waiting = new ArrayList<>();

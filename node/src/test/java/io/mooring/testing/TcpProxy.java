@@ -60,7 +60,6 @@ public final class TcpProxy implements AutoCloseable {
           socket.setSoLinger(true, 0);
         } catch (IOException e) {
           // A pump thread has closed the socket already.
-          continue;
         }
       }
       close();
@@ -119,7 +118,7 @@ public final class TcpProxy implements AutoCloseable {
 
   /** Closes the connections whose links satisfy a condition. Both sides notice it at once. */
   public void reset(Predicate<Route> which) {
-    for (Pair pair : pairs) {
+    for (Pair pair : List.copyOf(pairs)) {
       if (which.test(pair.route())) {
         pair.reset();
         pairs.remove(pair);

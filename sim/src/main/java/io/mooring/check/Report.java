@@ -27,6 +27,7 @@ public final class Report {
   }
 
   /** Records a broken rule. The message starts with the rule's id, such as P1 or R4. */
+  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are no dependency
   public void problem(String format, Object... args) {
     if (problems.size() < MAX_PROBLEMS) {
       problems.add(format.formatted(args));

@@ -155,6 +155,7 @@ class TidyTest {
 
   /** A class that breaks a rule, for the checker's own test. */
   private static final class KnowsRandom {
+    @SuppressWarnings("UnusedMethod") // the checker reads its bytecode
     int next() {
       return new Random(1).nextInt();
     }

@@ -65,6 +65,7 @@ final class LogRateFilter extends AbstractFilter {
   }
 
   @Override
+  @SuppressWarnings("deprecation") // only the format tells the origin of a line
   public Result filter(LogEvent event) {
     String logger = event.getLoggerName();
     if (LogRateFilter.class.getName().equals(logger)

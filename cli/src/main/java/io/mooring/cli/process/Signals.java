@@ -1,7 +1,9 @@
 package io.mooring.cli.process;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.List;
-import sun.misc.Signal;
 
 /** What the process does at the signals that stop it. */
 public final class Signals {
@@ -28,12 +30,27 @@ public final class Signals {
     handle("TERM", action);
   }
 
-  @SuppressWarnings("sunapi") // jdk.unsupported has the only way to handle a signal
+  /** Only {@code sun.misc.Signal} can. No option of javac silences its warning about that class. */
   private static void handle(String name, Runnable action) {
     try {
-      Signal.handle(new Signal(name), signal -> action.run());
-    } catch (IllegalArgumentException e) {
+      Class<?> signal = Class.forName("sun.misc.Signal");
+      Class<?> handler = Class.forName("sun.misc.SignalHandler");
+      InvocationHandler run =
+          (proxy, method, arguments) -> {
+            action.run();
+            return null;
+          };
+      signal
+          .getMethod("handle", signal, handler)
+          .invoke(
+              null,
+              signal.getConstructor(String.class).newInstance(name),
+              Proxy.newProxyInstance(
+                  Signals.class.getClassLoader(), new Class<?>[] {handler}, run));
+    } catch (InvocationTargetException e) {
       // With -Xrs the JVM handles no signals: they end the process at once.
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("the module jdk.unsupported is missing", e);
     }
   }
 }

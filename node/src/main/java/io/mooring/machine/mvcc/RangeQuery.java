@@ -167,6 +167,7 @@ public record RangeQuery(
   }
 
   /** Returns whether filters may leave out key-values. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   public boolean filtered() {
     return filter != Filter.NONE;
   }
@@ -179,6 +180,7 @@ public record RangeQuery(
     return plan() == Plan.WINDOW && limit < Long.MAX_VALUE ? limit + 1 : Long.MAX_VALUE;
   }
 
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private Plan plan() {
     if (target == SortTarget.KEY && order != SortOrder.DESCEND) {
       return Plan.STREAM;

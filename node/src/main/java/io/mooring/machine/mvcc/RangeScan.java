@@ -182,6 +182,7 @@ public final class RangeScan implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private void emit() {
     RangeSorter sorted = Check.present(sorter, "nothing was sorted");
     while (keysLeft > 0 && bytesLeft > 0) {

@@ -129,7 +129,7 @@ final class RangeSorter {
 
   private static long bytes(Item item) {
     byte[] payload = item.version().payload();
-    return ITEM_BYTES + item.version().key().length + (payload == null ? 0 : payload.length);
+    return (long) ITEM_BYTES + item.version().key().length + (payload == null ? 0 : payload.length);
   }
 
   /**

@@ -194,7 +194,7 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   /** Reads one root. */
-  private class Frozen extends RangeTombstoneReader implements Snapshot {
+  private static class Frozen extends RangeTombstoneReader implements Snapshot {
     private final Snapshot stored;
     private final Root seen;
 

@@ -59,6 +59,7 @@ final class IdleHttpTimeout extends ConnectionTimer {
   }
 
   @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // it is the promise
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (message instanceof LastHttpContent && !isInterim(message)) {
       unanswered--;

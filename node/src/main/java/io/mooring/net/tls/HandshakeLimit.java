@@ -101,7 +101,7 @@ public final class HandshakeLimit {
 
   private void close(Channel connection, String message) {
     LOG.warn(message, connection.remoteAddress());
-    connection.close();
+    var unused = connection.close();
   }
 
   /** Connections that only end, such as the checks of a load balancer, are not worth a warning. */

@@ -115,6 +115,7 @@ public final class AccessControl {
    * @return {@link Caller#ANONYMOUS} without credentials, or while authentication is off; fails if
    *     the token is not valid
    */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   public Future<Caller> authenticate(CallContext context) {
     View view = consensus.view();
     AuthTable auth = view.auth();

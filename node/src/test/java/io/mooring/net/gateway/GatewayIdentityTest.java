@@ -106,7 +106,7 @@ class GatewayIdentityTest {
                 URI.create("ws://127.0.0.1:" + member.wire.port() + "/v3/kv/range"), replies)
             .get(20, TimeUnit.SECONDS);
     assertThat(socket.getSubprotocol()).isEqualTo("Bearer");
-    socket.sendText(PUT, true);
+    socket.sendText(PUT, true).join();
     assertThat(replies.next()).startsWith("{\"header\":{");
     assertThat(replies.next()).isEqualTo(TextMessages.CLOSED);
   }

@@ -33,6 +33,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -230,7 +231,8 @@ class JsonStreamTest {
         .during(Duration.ofMillis(300))
         .until(() -> blobsSent.get() < BLOBS);
     try (BufferedReader lines =
-        new BufferedReader(new InputStreamReader(connection.getInputStream()))) {
+        new BufferedReader(
+            new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {
       for (int left = BLOBS - 1; left >= 0; left--) {
         JsonObject blob = new JsonObject(lines.readLine()).getJsonObject("result");
         assertThat(blob.getString("remaining_bytes", "0")).isEqualTo(String.valueOf(left));
@@ -317,11 +319,11 @@ class JsonStreamTest {
   @Test
   void aWebSocketTakesLargeRepliesAndEndsWithAnError() throws Exception {
     TextMessages large = new TextMessages();
-    connect("/v3/kv/range", large).sendText("{}", true);
+    connect("/v3/kv/range", large).sendText("{}", true).join();
     assertThat(new JsonObject(large.next()).getString("count")).isEqualTo("1");
     assertThat(large.next()).isEqualTo(TextMessages.CLOSED);
     TextMessages failed = new TextMessages();
-    connect("/v3/watch", failed).sendText("{\"cancel_request\":{}}", true);
+    connect("/v3/watch", failed).sendText("{\"cancel_request\":{}}", true).join();
     assertThat(failed.next()).startsWith("{\"error\":{\"code\":5,").endsWith("}}");
     assertThat(failed.next()).isEqualTo(TextMessages.CLOSED);
   }

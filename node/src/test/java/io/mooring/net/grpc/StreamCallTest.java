@@ -78,7 +78,7 @@ class StreamCallTest {
     return stream;
   }
 
-  @SuppressWarnings("unchecked")
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   private static <T> T fake(Class<?> type, InvocationHandler answers) {
     return (T) Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, answers);
   }

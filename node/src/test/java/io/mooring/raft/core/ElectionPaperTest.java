@@ -255,7 +255,7 @@ class ElectionPaperTest {
     PaperCluster p = PaperCluster.withPreVote(1, 2, 3).lead(1);
     p.tick(3, 100);
     for (Message request : p.sent(3, Message.VoteRequest.class)) {
-      p.raft((int) request.to()).step(request);
+      p.raft(request.to()).step(request);
     }
     for (long term = 2; term < 50; term++) {
       p.raft(2).step(new Message.VoteRequest(3, 2, term, new EntryId(9, 1), false, false));

@@ -387,10 +387,10 @@ class MembershipPaperTest {
     c.lead(1);
     raft.proposeConfChange(1, remove(3));
     raft.propose(1, List.of(PaperCluster.DATA));
-    Ready ready = c.turn(1);
+    c.turn(1);
     c.member(1).persist();
     raft.step(new Message.Appended(2, 1, 1, 3));
-    ready = c.turn(1);
+    Ready ready = c.turn(1);
     assertThat(ready.committed()).extracting(Entry::index).containsExactly(2L);
     assertThatThrownBy(() -> raft.applied(2)).hasMessageContaining("(R21)");
     raft.applyConfigChange(2, true);

@@ -229,6 +229,7 @@ final class RaftInvariants {
   // Steps.
 
   /** Checks all members after every step of the scheduler. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   void look() {
     for (Member member : world.members()) {
       Incarnation life = member.life();

@@ -30,6 +30,7 @@ final class NativeLibrary {
    *
    * @throws EngineException when it cannot be loaded
    */
+  @SuppressWarnings("StaticAssignmentOfThrowable") // the JVM reports the cause only once
   static synchronized void load() {
     if (!loaded && failure == null) {
       try {

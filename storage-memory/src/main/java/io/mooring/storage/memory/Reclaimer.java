@@ -73,6 +73,7 @@ final class Reclaimer {
    *
    * @return the root to publish next, or null when there was nothing to do
    */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
   @Nullable Root slice(Root root) {
     if (passRevision == NO_PASS) {
       long floor = floor(root);

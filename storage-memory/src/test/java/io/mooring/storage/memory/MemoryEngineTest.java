@@ -134,7 +134,7 @@ class MemoryEngineTest implements EngineListener {
   }
 
   private static byte[] key(int number) {
-    return ("%08x".formatted(number * 0x9E3779B1)).getBytes(UTF_8);
+    return "%08x".formatted(number * 0x9E3779B1).getBytes(UTF_8);
   }
 
   private static long usedHeap() {

@@ -87,7 +87,8 @@ final class Flusher {
 
   void start(Listener listener) {
     this.listener = listener;
-    thread.scheduleWithFixedDelay(guarded(this::poll), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+    var unused =
+        thread.scheduleWithFixedDelay(guarded(this::poll), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
   }
 
   /** The fault that stopped all writes, or null. */

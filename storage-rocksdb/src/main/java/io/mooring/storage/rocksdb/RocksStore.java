@@ -119,7 +119,7 @@ final class RocksStore implements OrderedStore {
   }
 
   /** Makes a batch visible. Writer thread. */
-  @SuppressWarnings("NonAtomicOperationOnVolatileField") // one writer
+  @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
   void commit(WriteBatch batch, long sequence) {
     @Nullable EngineException failure = flusher.failure();
     if (failure != null) {

@@ -14,7 +14,6 @@ import io.mooring.api.storage.ordered.ValueLayout;
 import io.mooring.api.storage.tck.MvccEngineTck;
 import java.nio.file.Path;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -27,7 +26,7 @@ class RocksEngineTest extends MvccEngineTck {
   private static final long HEAP_BYTES = 1 << 20;
   private static final long FLUSH_BYTES = 256 << 10;
 
-  private final Map<MvccEngine, RocksStore> stores = new IdentityHashMap<>();
+  private final IdentityHashMap<MvccEngine, RocksStore> stores = new IdentityHashMap<>();
 
   @Override
   protected EngineProvider provider() {

@@ -57,6 +57,7 @@ class LeaderlessIT {
     }
 
     @Override
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     public void onNext(WatchResponse response) {
       created |= response.getCreated();
       events += response.getEventsCount();

@@ -32,7 +32,6 @@ final class Member implements AutoCloseable {
   private int peerPort = Tools.freePort();
   private final RawClient statusClient = new RawClient(clientPort, STATUS_TIMEOUT_MS);
   private volatile @Nullable ServerProcess process;
-  private boolean paused;
 
   Member(String name, Program program, Path dataDir) {
     this.name = name;
@@ -128,7 +127,6 @@ final class Member implements AutoCloseable {
     running().kill9();
     running().close();
     process = null;
-    paused = false;
   }
 
   /** Asks the member to stop, and waits until it has stopped. */
@@ -172,12 +170,10 @@ final class Member implements AutoCloseable {
 
   void pause() {
     signal("STOP");
-    paused = true;
   }
 
   void resume() {
     signal("CONT");
-    paused = false;
   }
 
   /** Deletes all data of the member. */

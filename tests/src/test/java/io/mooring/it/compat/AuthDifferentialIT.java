@@ -164,7 +164,11 @@ class AuthDifferentialIT {
   private Reply<Message>[] send(
       String about, Call call, Login login, RawClient theirs, RawClient ours) {
     recent.add(
-        login.user() + ": " + call.path() + " " + TextFormat.shortDebugString(call.request()));
+        login.user()
+            + ": "
+            + call.path()
+            + " "
+            + TextFormat.printer().emittingSingleLine(true).printToString(call.request()));
     if (recent.size() > Integer.getInteger("differential.history", 40)) {
       recent.remove();
     }
@@ -172,7 +176,7 @@ class AuthDifferentialIT {
         theirs.as(login.theirs()).call(call.path(), call.request(), call.reply());
     Reply<Message> actual = ours.as(login.ours()).call(call.path(), call.request(), call.reply());
     compare(about, call, expected, actual);
-    return new Reply[] {expected, actual};
+    return (Reply<Message>[]) new Reply<?>[] {expected, actual};
   }
 
   private void compare(String about, Call call, Reply<Message> theirs, Reply<Message> ours) {

@@ -110,7 +110,12 @@ public class DifferentialIT {
         letEtcdCatchUp();
         watchIsNew = false;
       }
-      note(i + " " + call.path() + " " + TextFormat.shortDebugString(call.request()));
+      note(
+          i
+              + " "
+              + call.path()
+              + " "
+              + TextFormat.printer().emittingSingleLine(true).printToString(call.request()));
       Reply<Message> theirReply = theirs.call(call.path(), call.request(), call.reply());
       Reply<Message> ourReply = ours.call(call.path(), call.request(), call.reply());
       compare(about, call, theirReply, ourReply);
@@ -119,7 +124,7 @@ public class DifferentialIT {
       }
       if (i % 25 == 12 && watches < WATCHES_PER_STREAM) {
         WatchCreateRequest create = watch(calls, ++watches);
-        note(i + " watch " + TextFormat.shortDebugString(create));
+        note(i + " watch " + TextFormat.printer().emittingSingleLine(true).printToString(create));
         theirTape.create(create);
         ourTape.create(create);
         watchIsNew = true;

@@ -47,7 +47,7 @@ class JetcdClusterIT {
       long lease = get(writing.getLeaseClient().grant(TTL_SECONDS)).getID();
       Renewals renewals = new Renewals();
       try (Watcher watcher = watching.getWatchClient().watch(bytes("k"), prefix, tape);
-          AutoCloseable keeping = writing.getLeaseClient().keepAlive(lease, renewals)::close) {
+          AutoCloseable keeping = writing.getLeaseClient().keepAlive(lease, renewals)) {
         write(writing.getKVClient(), 0, KEYS, lease);
         int leader = cluster.awaitLeader();
         cluster.kill9(leader);

@@ -31,6 +31,7 @@ import io.mooring.testing.Jetcd;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,7 +109,7 @@ class JetcdKvIT {
   @Test
   void getReadsARangeAPrefixOrAllKeys() {
     for (String key : List.of("a", "ab", "b", "c")) {
-      put(key, key.toUpperCase());
+      put(key, key.toUpperCase(Locale.ROOT));
     }
     assertThat(list("a", GetOption.builder())).containsExactly("a=A");
     assertThat(list("nothing", GetOption.builder())).isEmpty();

@@ -148,6 +148,7 @@ class JetcdLockIT {
   @Test
   @Tag("long")
   @Covers("P26")
+  @SuppressWarnings("CollectionUndefinedEquality") // identity is meant
   void waitingCallsOutliveTheLeader() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3)) {
       int leader = cluster.awaitLeader();

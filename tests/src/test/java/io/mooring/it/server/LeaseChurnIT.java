@@ -114,7 +114,8 @@ class LeaseChurnIT {
       ScheduledExecutorService clock = Executors.newScheduledThreadPool(STREAMS);
       for (int i = 0; i < STREAMS; i++) {
         KeepAlives stream = new KeepAlives(client, i);
-        clock.scheduleWithFixedDelay(stream::sendAll, 0, KEEP_ALIVE_MS, TimeUnit.MILLISECONDS);
+        var unused =
+            clock.scheduleWithFixedDelay(stream::sendAll, 0, KEEP_ALIVE_MS, TimeUnit.MILLISECONDS);
       }
       churn(client, seed);
       Awaitility.await("-Dlease.seed=" + seed)

@@ -110,6 +110,7 @@ final class Backlog {
   }
 
   /** Lets the writer continue and waits for its next result. */
+  @SuppressWarnings("WaitNotInLoop") // the callers loop
   private void awaitWriter() {
     if (writing != null) {
       writing.run();

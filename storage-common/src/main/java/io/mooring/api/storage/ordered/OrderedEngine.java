@@ -338,6 +338,7 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   /** Removes a limited number of rows that the store contains from the heap state. */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private void trim(int maxRows) {
     HeapState trimmed = trimmer.trim(heap, writtenBytes - writer.reclaimedBytes(), maxRows);
     if (trimmed != heap) {
@@ -405,6 +406,7 @@ public final class OrderedEngine implements MvccEngine {
   /**
    * The newest heap state. The caller is counted as a reader of its epoch and must leave the epoch.
    */
+  @SuppressWarnings("ReferenceEquality") // identity is meant
   private HeapState enterHeap() {
     while (true) {
       HeapState root = heap;
