@@ -128,6 +128,8 @@
     <rounds>1</rounds>
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
+    <!-- The short form of the faults. -->
+    <fault.volume>-Dimages=30 -Daway.writes=2000</fault.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
@@ -760,6 +762,7 @@
       <properties>
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
+        <fault.volume />
         <rounds>5</rounds>
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
         <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,LargeDeleteIT</it.test>

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@link TransferIT} tests snapshots.
  */
 @Tag("faults")
+@Tag("long")
 class AwayIT {
 
   private static final int WRITES = Integer.getInteger("away.writes", 5_000);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster changes from one storage engine to another under load, one member at a time. */
 @Tag("faults")
+@Tag("long")
 class EngineChangeIT {
 
   private static final int MEMBERS = 3;

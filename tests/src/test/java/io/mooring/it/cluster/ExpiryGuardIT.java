@@ -66,6 +66,7 @@ class ExpiryGuardIT {
   /** Ten instances are far too few for the share of all leases. */
   @Test
   @Covers({"P17", "P18", "L11"})
+  @Tag("long")
   void aSmallServiceIsHeldWhileALockAndAnInstanceOfAnotherOneExpire() {
     List<Program> programs = Program.mixed("--lease-expiry-guard-prefixes=/services/*=50");
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {

@@ -29,6 +29,7 @@ class MoveIT {
 
   @Test
   @Covers("R20")
+  @Tag("long")
   void membersReachAMovedMemberAtItsNewAddress() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("memory"), 3)) {
       int moving = (cluster.awaitLeader() + 1) % 3;

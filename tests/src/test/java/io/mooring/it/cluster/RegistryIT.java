@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * sets the extent.
  */
 @Tag("faults")
+@Tag("long")
 @EnabledOnOs(OS.LINUX)
 class RegistryIT {
 

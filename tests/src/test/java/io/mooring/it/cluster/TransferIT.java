@@ -50,6 +50,7 @@ class TransferIT {
 
   @Test
   @Covers({"F5", "F11", "F12", "R24"})
+  @Tag("long")
   void memberThatMissedTooManyEntriesReceivesASnapshot() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mixed(NO_HELD_LOG))) {
       int leader = cluster.awaitLeader();

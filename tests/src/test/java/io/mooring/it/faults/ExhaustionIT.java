@@ -47,6 +47,7 @@ class ExhaustionIT {
 
   @Test
   @Covers({"F13", "S20"})
+  @Tag("long")
   void membersWithFullDisksElectALeaderAndCleanUp(TestReporter reporter) throws Exception {
     List<Program> programs = new ArrayList<>();
     for (String engine : ENGINES) {

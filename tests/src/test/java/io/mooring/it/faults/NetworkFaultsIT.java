@@ -26,8 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Partitions of larger clusters and bad links, on members with all three engines under a recorded
- * load. Each fault is counted by the bytes that it has let through. Only the profile {@code faults}
- * runs this class; {@code ClusterHistoryIT} has the short forms.
+ * load. Each fault is counted by the bytes that it has let through.
  */
 @Tag("faults")
 @SuppressWarnings("NullAway.Init") // each test starts a cluster of its own size
@@ -74,6 +73,7 @@ class NetworkFaultsIT {
 
   @Test
   @Covers("F9")
+  @Tag("long")
   void neitherHalfOfAClusterServes() {
     start(4);
     for (int member = 0; member < 2; member++) {
@@ -149,6 +149,7 @@ class NetworkFaultsIT {
 
   @Test
   @Covers("F23")
+  @Tag("long")
   void membersChangeWhileLeadersAreKilledAndCutOff() {
     int first = start(3);
     int learner = cluster.announceLearner(first, program(3));

@@ -53,10 +53,11 @@ import org.junit.jupiter.params.provider.CsvSource;
  * run. It must serve exactly the keys of some revision, and not one below any that a client had
  * seen when the power failed.
  *
- * <p>Only the profile {@code faults} runs this class. {@code -Dimages=…} sets the number of images
- * for each engine. {@code -Dhistory.seed=…} repeats the random choices, but not the timing.
+ * <p>{@code -Dimages=…} sets the number of images for each engine. {@code -Dhistory.seed=…} repeats
+ * the random choices, but not the timing.
  */
 @Tag("faults")
+@Tag("long")
 @EnabledOnOs(OS.LINUX)
 class PowerLossIT {
 

@@ -64,8 +64,8 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster. After each test the history must keep all promises, and all engines must hold the same
  * state.
  *
- * <p>Only the profile {@code faults} runs this class. {@code -Dfaults.minutes=…} sets the length of
- * the random mix, and {@code -Dhistory.seed=…} repeats its choices.
+ * <p>{@code -Dfaults.minutes=…} sets the length of the random mix, and {@code -Dhistory.seed=…}
+ * repeats its choices.
  */
 @Tag("faults")
 @EnabledOnOs(OS.LINUX)
@@ -127,6 +127,7 @@ class ProcessFaultsIT {
 
   @Test
   @Covers({"F15", "S2", "S12"})
+  @Tag("long")
   void aFailedSyncEndsTheMember() {
     for (int member = 0; member < MEMBERS; member++) {
       failSync(member, SEGMENTS);
@@ -296,6 +297,7 @@ class ProcessFaultsIT {
 
   @Test
   @Covers({"F22", "J7", "L8"})
+  @Tag("long")
   void theWallClockDoesNotMatter() {
     int leader = cluster.awaitLeader();
     long term = cluster.term(leader);
@@ -441,6 +443,7 @@ class ProcessFaultsIT {
 
   @Test
   @Covers({"F27", "J8"})
+  @Tag("long")
   void aThreadThatFailsEndsTheMember() throws Exception {
     throwIn(LMDB, "log.SegmentLog.append");
     throwIn(MEMORY, "machine.Machine.apply");
@@ -492,6 +495,7 @@ class ProcessFaultsIT {
 
   @Test
   @Covers("F28")
+  @Tag("long")
   void aMemberStopsUnderLoadWhileItSendsABackup() {
     writeMebibytes(MEMORY, 24); // more than the buffers of a connection take
     for (int round = 0; round <= MEMBERS; round++) {

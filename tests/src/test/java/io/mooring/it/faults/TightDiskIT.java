@@ -63,6 +63,7 @@ class TightDiskIT {
   @ParameterizedTest
   @CsvSource({"lmdb, inline", "lmdb, separate", "rocksdb, inline", "rocksdb, separate", "memory,"})
   @Covers({"S20", "F13"})
+  @Tag("long")
   void theAdviceOfARefusedDeleteEndsTheAlarm(String engine, String layout) throws Exception {
     String[] flags =
         layout == null ? new String[0] : new String[] {"--engine-option=value-layout=" + layout};

@@ -66,6 +66,7 @@ class LargeDeleteIT {
 
   /** Long keys make the tombstones exceed the heap with few requests. */
   @Test
+  @Tag("long")
   void aDeleteThatExceedsTheHeapIsRefusedAndSucceedsInParts() {
     int keys = 12_000;
     ByteString padding = ByteString.copyFrom(new byte[10_000]);
