@@ -4,6 +4,7 @@ import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.LoadOrder;
+import io.mooring.bench.load.RegistryShape.Style;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,6 +127,12 @@ final class BenchOptions {
           "fill, cold, failover, purge and --leases need servers that the benchmark starts, not"
               + " --endpoints");
     }
+    if (has("endpoints") && isQuiet()) {
+      throw new IllegalArgumentException("quiet measures members that it starts, not --endpoints");
+    }
+    if (workloads.contains(QuietBench.WITH_FAULTS) && members() < 3) {
+      throw new IllegalArgumentException("quiet-faults needs a cluster: --members 3");
+    }
     if (workloads.contains("failover") && members() < 3) {
       throw new IllegalArgumentException("failover needs a cluster: --members 3");
     }
@@ -169,6 +176,8 @@ final class BenchOptions {
     rounds();
     seconds();
     warmUpSeconds();
+    idleSeconds();
+    library();
     instances();
     watchers(1);
     threads();
@@ -257,7 +266,11 @@ final class BenchOptions {
   }
 
   int members() {
-    return number("members", 1, 1, 7);
+    return number("members", isQuiet() ? 3 : 1, 1, 7);
+  }
+
+  private boolean isQuiet() {
+    return workloads.stream().anyMatch(QuietBench.NAMES::contains);
   }
 
   /** Returns the members of each cluster; of running ones, those that were named. */
@@ -305,7 +318,21 @@ final class BenchOptions {
   }
 
   int clients() {
-    return number("clients", 200, 1, 100_000);
+    return clients(200);
+  }
+
+  int clients(int otherwise) {
+    return number("clients", otherwise, 1, 100_000);
+  }
+
+  /** Returns the client library that the clients of {@code quiet} imitate. */
+  Style library() {
+    String text = value("library", "go");
+    return switch (text) {
+      case "go" -> Style.GO;
+      case "java" -> Style.JAVA;
+      default -> throw new IllegalArgumentException("--library: write go or java, not " + text);
+    };
   }
 
   /** Returns requests a second for the latency phases; 0 to derive it from the slowest target. */
@@ -314,11 +341,23 @@ final class BenchOptions {
   }
 
   int rounds() {
-    return number("rounds", 3, 1, 100);
+    return rounds(3);
+  }
+
+  int rounds(int otherwise) {
+    return number("rounds", otherwise, 1, 100);
   }
 
   int seconds() {
-    return number("seconds", 3, 1, 3_600);
+    return seconds(3);
+  }
+
+  int seconds(int otherwise) {
+    return number("seconds", otherwise, 1, 3_600);
+  }
+
+  int idleSeconds() {
+    return number("idle", 60, 1, 3_600);
   }
 
   int warmUpSeconds() {

@@ -142,6 +142,7 @@ public final class Benchmark {
       case "restart" -> options.rounds() * (options.seconds() + 3 * START_SECONDS);
       case "register" -> options.rounds() * (2 * START_SECONDS + options.seconds());
       case "registry" -> options.rounds() * RegistryBench.daySeconds(options.instances());
+      case QuietBench.NAME, QuietBench.WITH_FAULTS -> START_SECONDS + QuietBench.seconds(options);
       case "catalogue" -> 2 * START_SECONDS + CatalogueBench.seconds(options);
       case "cold" -> options.rounds() * (ColdBench.ROUND_SECONDS + START_SECONDS);
       case "failover" -> options.rounds() * (options.warmUpSeconds() + 2 * START_SECONDS);
@@ -231,11 +232,16 @@ public final class Benchmark {
     try {
       for (int i = 0; i < step.workloads().size(); i++) {
         Workload workload = step.workloads().get(i);
-        double seconds = secondsOf(step.options().workloads().get(i), step.options());
+        String name = step.options().workloads().get(i);
+        double seconds = secondsOf(name, step.options());
+        int rounds =
+            QuietBench.NAMES.contains(name)
+                ? QuietBench.rounds(step.options())
+                : step.options().rounds();
         // Each target has a start or a warm-up, and its rounds.
         progress.part(
             targetCount() * (seconds + (i == 0 ? secondsOfStart(step.options()) : 0)),
-            targetCount() * (step.options().rounds() + (i == 0 ? 2 : 1)));
+            targetCount() * (rounds + (i == 0 ? 2 : 1)));
         if (i == 0) {
           // A target warms up right behind its start, so that its first seconds are seen.
           startAll(connector, subjects, step);

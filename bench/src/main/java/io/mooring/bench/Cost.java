@@ -103,15 +103,19 @@ final class Cost {
     return all.stream().filter(metric -> !metric.targets().isEmpty()).toList();
   }
 
+  /** Returns a warning if other programs have used the machine. */
+  List<String> otherWork() {
+    double others = otherWork.stream().mapToDouble(share -> share).average().orElse(0);
+    return others <= BUSY_SHARE
+        ? List.of()
+        : List.of(
+            "Other programs used %d %% of the machine meanwhile. Repeat this when it is quiet."
+                .formatted(Math.round(100 * others)));
+  }
+
   /** Names what else may have been the limit. */
   List<String> warnings() {
-    List<String> all = new ArrayList<>();
-    double others = otherWork.stream().mapToDouble(share -> share).average().orElse(0);
-    if (others > BUSY_SHARE) {
-      all.add(
-          "Other programs used %d %% of the machine meanwhile. Repeat this when it is quiet."
-              .formatted(Math.round(100 * others)));
-    }
+    List<String> all = new ArrayList<>(otherWork());
     if (!generatorWasLimit.isEmpty()) {
       all.add(
           ("The load generator was the limit for %s, which could be faster. --threads %d helps"

@@ -33,8 +33,7 @@ final class FillBench implements Workload {
         progress,
         subject -> {
           if (subject.isFilled()) {
-            subject.servers().startEmpty();
-            subject.awaitReturn();
+            subject.startEmpty();
           }
           Subject.awaitRest(subjects);
           double keys = (double) options.keys() * options.versions();

@@ -1,7 +1,8 @@
 package io.mooring.bench;
 
 import io.mooring.bench.client.Connector;
-import io.mooring.bench.load.Services;
+import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -19,7 +20,7 @@ final class RegisterBench implements Workload {
   private final BenchOptions options;
   private final Connector connector;
   private final Progress progress;
-  private final int watchers;
+  private final RegistryShape shape;
   private final Metric register =
       new Metric(
           "All instances register", "until all watchers have them", Unit.MICROSECONDS, false);
@@ -30,7 +31,11 @@ final class RegisterBench implements Workload {
     this.options = options;
     this.connector = connector;
     this.progress = progress;
-    watchers = options.watchers(BenchOptions.REGISTRY_WATCHERS);
+    shape =
+        RegistryShape.manyServices(
+            options.instances(),
+            options.watchers(BenchOptions.REGISTRY_WATCHERS),
+            options.members());
   }
 
   @Override
@@ -56,11 +61,7 @@ final class RegisterBench implements Workload {
         "register",
         ("On new members, %,d instances of %d services register with a lease and a key each, beside"
                 + " %,d watchers of one service each. Then there are %d changes a second.")
-            .formatted(
-                options.instances(),
-                Services.count(options.instances(), watchers),
-                watchers,
-                CHANGES_PER_SECOND),
+            .formatted(options.instances(), shape.services(), shape.watchers(), CHANGES_PER_SECOND),
         List.of(register, change),
         List.of(),
         Map.of(),
@@ -69,20 +70,29 @@ final class RegisterBench implements Workload {
   }
 
   private void round(Subject subject) throws IOException {
-    subject.servers().startEmpty();
-    subject.awaitReturn();
+    subject.startEmpty();
     String target = subject.target.name();
-    try (Services services =
-        new Services(connector, subject.target.endpoints(), options.instances(), watchers)) {
-      RegistryBench.await(services.watch(), PATIENCE_SECONDS);
+    try (Registry registry = new Registry(connector, subject.target.endpoints(), shape)) {
+      RegistryBench.await(registry.connect(), PATIENCE_SECONDS);
+      RegistryBench.await(registry.watch(), PATIENCE_SECONDS);
       long startNs = System.nanoTime();
-      RegistryBench.await(services.register(), PATIENCE_SECONDS);
+      RegistryBench.await(registry.register(), PATIENCE_SECONDS);
+      awaitWatchers(registry);
       register.add(target, (System.nanoTime() - startNs) / 1_000.0);
-      Histogram latencies =
-          RegistryBench.await(
-              services.change(CHANGES_PER_SECOND, options.seconds()),
-              options.seconds() + PATIENCE_SECONDS);
+      RegistryBench.await(
+          registry.change(CHANGES_PER_SECOND, options.seconds()),
+          options.seconds() + PATIENCE_SECONDS);
+      Histogram latencies = awaitWatchers(registry);
       change.add(target, (double) latencies.getValueAtPercentile(50));
     }
+  }
+
+  private static Histogram awaitWatchers(Registry registry) throws IOException {
+    Registry.Outcome outcome =
+        RegistryBench.await(registry.outcome(PATIENCE_SECONDS), 2 * PATIENCE_SECONDS);
+    if (outcome.missed() > 0) {
+      throw new IOException("watchers missed %,d events".formatted(outcome.missed()));
+    }
+    return outcome.latencies();
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.bench;
 
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -85,7 +86,7 @@ final class RegistryBench implements Workload {
                 + " In the end %,d die.%s")
             .formatted(
                 options.instances(),
-                Registry.ttlSeconds(options.instances()),
+                ttlSeconds(options.instances()),
                 options.watchers(BenchOptions.REGISTRY_WATCHERS),
                 CHANGES_PER_SECOND,
                 released(),
@@ -102,14 +103,18 @@ final class RegistryBench implements Workload {
   /** Returns about how long one day lasts. */
   static int daySeconds(int instances) {
     return 2 * PART_SECONDS
-        + Registry.ttlSeconds(instances)
+        + ttlSeconds(instances)
         + lastPartSeconds(instances)
         + instances / INSTANCES_PER_SECOND;
   }
 
   /** A lease that the release or the new leader has harmed ends only after its TTL. */
   private static int lastPartSeconds(int instances) {
-    return Registry.ttlSeconds(instances) * 3 / 2;
+    return ttlSeconds(instances) * 3 / 2;
+  }
+
+  private static int ttlSeconds(int instances) {
+    return RegistryShape.oneService(instances, 1).ttlSeconds();
   }
 
   private int released() {
@@ -151,7 +156,7 @@ final class RegistryBench implements Workload {
     Registry.Outcome outcome = await(registry.outcome(PATIENCE_SECONDS), REGISTER_SECONDS);
     Histogram expiries = await(registry.die(dying(), PATIENCE_SECONDS), REGISTER_SECONDS);
     if (expiries.getTotalCount() > 0) {
-      late.add(target, expiries.getValueAtPercentile(99));
+      late.add(target, (double) expiries.getValueAtPercentile(99));
     }
     await(registry.finish(), REGISTER_SECONDS);
     long cpuMs = ProcessUsage.of(subject.target.processes()).cpuMs() + killedCpuMs - cpuBeforeMs;
@@ -159,25 +164,30 @@ final class RegistryBench implements Workload {
       servers.startMember(killed);
       subject.awaitReturn();
     }
-    last.add(target, outcome.latencies().getValueAtPercentile(50));
-    slowest.add(target, outcome.latencies().getValueAtPercentile(99));
-    missed.add(target, outcome.missed());
-    expired.add(target, outcome.expired());
+    last.add(target, (double) outcome.latencies().getValueAtPercentile(50));
+    slowest.add(target, (double) outcome.latencies().getValueAtPercentile(99));
+    missed.add(target, (double) outcome.missed());
+    expired.add(target, (double) outcome.expired());
     if (!subject.target.processes().isEmpty()) {
       cpu.add(target, cpuMs * 1_000.0);
     }
-    if (outcome.missed() + outcome.expired() > 0) {
-      warnings.add(
-          "%s: watchers missed %,d events, and %,d instances vanished although they were renewed."
-              .formatted(target, outcome.missed(), outcome.expired()));
-    }
+    warnings.addAll(losses(target, outcome));
+  }
+
+  /** Returns a warning if anything was lost. */
+  static List<String> losses(String target, Registry.Outcome outcome) {
+    return outcome.missed() + outcome.expired() == 0
+        ? List.of()
+        : List.of(
+            "%s: watchers missed %,d events, and %,d instances vanished although they were renewed."
+                .formatted(target, outcome.missed(), outcome.expired()));
   }
 
   static <T> T await(CompletableFuture<T> future, int seconds) throws IOException {
     try {
       return future.get(seconds, TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException e) {
-      throw new IOException("the registry's clients failed", e);
+      throw new IOException("the registry's clients failed: " + e.getMessage(), e);
     } catch (TimeoutException e) {
       throw new IOException("the server needs more than " + seconds + " s for its registry", e);
     }

@@ -192,6 +192,12 @@ final class Subject implements AutoCloseable {
     return true;
   }
 
+  /** Replaces the members with new ones that have no data, and waits until they serve. */
+  void startEmpty() throws IOException {
+    servers().startEmpty();
+    awaitReturn();
+  }
+
   /** Waits until all members serve again after some were stopped, and connects the clients anew. */
   void awaitReturn() throws IOException {
     awaitReady(target, connector, WRITE_SECONDS); // a member may have much to replay or receive

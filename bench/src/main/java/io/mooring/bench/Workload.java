@@ -37,6 +37,8 @@ interface Workload {
       case "watch" -> new WatchBench(options, connector, disk, progress);
       case "register" -> new RegisterBench(options, connector, progress);
       case "registry" -> new RegistryBench(options, connector, progress);
+      case QuietBench.NAME, QuietBench.WITH_FAULTS ->
+          new QuietBench(name, options, connector, disk, progress);
       case "catalogue" -> new CatalogueBench(options, connector, progress);
       case BenchOptions.REGISTRY_CALLS ->
           new MixBench(

@@ -50,6 +50,13 @@ class BenchOptionsTest {
   }
 
   @Test
+  void onlyTheQuietLoadHasAClusterByDefault() {
+    assertThat(parse("quiet").members()).isEqualTo(3);
+    assertThat(parse("quiet --members 1").members()).isOne();
+    assertThat(parse("registry").members()).isOne();
+  }
+
+  @Test
   void sendsToAllMembersUnlessOthersAreChosen() {
     assertThat(parse("--members 3").recipients()).isEqualTo(Recipients.ALL);
     assertThat(parse("--members 3 --clients 1").recipients()).isEqualTo(Recipients.LEADER);
@@ -72,6 +79,9 @@ class BenchOptionsTest {
         "--keys 10,20 --members 1,3 | only one option may have several values",
         "failover               | failover needs a cluster",
         "cold --endpoints a     | need servers that the benchmark starts",
+        "quiet --endpoints a    | quiet measures members that it starts",
+        "quiet-faults --members 1 | quiet-faults needs a cluster",
+        "quiet --library rust   | --library: write go or java, not rust",
         "--user root            | --user is written NAME:PASSWORD",
         "--cert a               | --cert and --key belong together",
         "--data-dir /none      | --data-dir: no directory to write to: /none",

@@ -51,6 +51,9 @@ import picocli.CommandLine.Spec;
           renew       a lease renewed on a stream that stays open; renew-each on a new one
 
         Other loads:
+          quiet       a registry as it really runs: many clients that each say little, on three new
+                      members; CPU time, wake-ups, memory and latency over time, and when idle.
+                      quiet-faults also kills the leader, and connects all clients again at once
           watch       many watchers of one prefix that all see every change: events a second,
                       latency to the first and the last watcher, missed events
           registry    a day of a service registry: instances with leases, watchers, a release,
@@ -136,7 +139,7 @@ final class BenchCommand implements Command {
     add("cacert", "FILE", "for --endpoints: the CA of their certificates");
     add("cert", "FILE", "for --endpoints: the certificate of the clients");
     add("key", "FILE", "its key");
-    add("members", "N", "clusters of N members [1]");
+    add("members", "N", "clusters of N members [1; with quiet 3]");
     add(
         "to",
         "MEMBERS",
@@ -147,15 +150,20 @@ final class BenchCommand implements Command {
     add("leases", "N", "in the store, of which renew picks any [one for each client]");
     add("order", "ORDER", "in which the keys are loaded: scattered or sorted [scattered]");
     add("behind", "N", "revisions by which the watcher of catch-up lags [500000]");
-    add("clients", "N", "simulated clients, each with one request at a time [200]");
-    add("watchers", "N", "of watch and registry [1000, 200]");
+    add("clients", "N", "simulated clients, each with one request at a time [200]; of quiet [500]");
+    add("library", "NAME", "the client that those of quiet imitate: go or java [go]");
+    add("watchers", "N", "of watch, registry and quiet [1000, 200, 2000]");
     add(
         "instances",
         "N",
-        "of registry, which always uses all members, and catalogue [1000, 100000]");
-    add("rate", "N", "requests or changes a second for latency [half of what the slowest can]");
-    add("rounds", "N", "turns of each target [3]");
-    add("seconds", "N", "length of each of the two phases of a turn [3]");
+        "of registry, which always uses all members, catalogue and quiet [1000, 100000, 5000]");
+    add(
+        "rate",
+        "N",
+        "requests or changes a second for latency [half of what the slowest can; quiet: 50]");
+    add("rounds", "N", "turns of each target [3; quiet: 1]");
+    add("seconds", "N", "length of each of the two phases of a turn [3]; of quiet [180]");
+    add("idle", "SECONDS", "for which the members of quiet have no clients at first [60]");
     add("warm-up", "SECONDS", "longest warm-up; it ends when the rate no longer rises [15]");
     add("threads", "N", "of the load generator [a quarter of the cores]");
     add("data-dir", "DIRECTORY", "for the servers' data; choose the disk that you mean");

@@ -9,6 +9,8 @@ import io.mooring.api.etcdserverpb.AuthUserAddRequest;
 import io.mooring.api.etcdserverpb.AuthUserAddResponse;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleResponse;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -22,6 +24,8 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.RegistryShape.Style;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
@@ -35,6 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -193,6 +198,45 @@ class BenchLoadTest {
     assertThat(outcome.missed()).isZero();
     assertThat(outcome.expired()).isZero();
     assertThat(outcome.latencies().getTotalCount()).isEqualTo(120);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"GO", "JAVA"})
+  void quietClientsOutliveTheirTtlAndTheirConnections(Style style) {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    RegistryShape shape = new RegistryShape(100, 5, 20, 6, style, 6, "/services/s%d/", 200, 0, 8);
+    Registry registry = new Registry(connector, List.of(endpoint, endpoint, endpoint), shape);
+    registry.connect().join();
+    registry.register().join();
+    registry.watch().join();
+    registry.reregister(10, 1).join();
+    registry.reconnect();
+    registry.reregister(10, 7).join();
+    Registry.Outcome outcome = registry.outcome(10).join();
+    assertThat(outcome.missed()).isZero();
+    assertThat(outcome.expired()).isZero();
+    assertThat(registry.latencies().join().getTotalCount()).isEqualTo(80 * 4);
+    assertThat(registry.renewed()).isPositive();
+    registry.finish().join();
+  }
+
+  @Test
+  void aKeyThatAnotherClientDeletesCountsAsAVanishedInstance() throws IOException {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    Registry registry =
+        new Registry(connector, List.of(endpoint), RegistryShape.quiet(20, 3, 2, Style.GO));
+    registry.register().join();
+    registry.watch().join();
+    connector.call(
+        endpoint,
+        "/etcdserverpb.KV/DeleteRange",
+        DeleteRangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/services/s00000/7"))
+            .build(),
+        DeleteRangeResponse.parser());
+    registry.deploy(1); // who has this change has the deletion
+    assertThat(registry.outcome(10).join().expired()).isOne();
+    registry.finish().join();
   }
 
   @ParameterizedTest

@@ -50,6 +50,10 @@ public final class Connection extends ByteToMessageDecoder {
   private static final int RECEIVE_WINDOW_BYTES = 1 << 30;
 
   private static final int OUT_BYTES = 64 << 10;
+
+  /** The buffer of a connection that says little, of which there may be tens of thousands. */
+  private static final int SMALL_OUT_BYTES = 512;
+
   private static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
 
@@ -58,7 +62,7 @@ public final class Connection extends ByteToMessageDecoder {
   private final @Nullable String token;
   private final Runnable opened;
   private final HeaderBlocks headers = new HeaderBlocks();
-  private final IntObjectHashMap<Call> calls = new IntObjectHashMap<>(256);
+  private final IntObjectHashMap<Call> calls = new IntObjectHashMap<>();
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
   private @Nullable ChannelHandlerContext context;
@@ -68,6 +72,8 @@ public final class Connection extends ByteToMessageDecoder {
   private int initialSendWindow = FIRST_WINDOW_BYTES;
   private long unacknowledgedBytes;
   private boolean reading;
+  private boolean pingsAfterData;
+  private boolean pinging;
   private @Nullable String lost;
 
   // The DATA frame of which only a part has arrived; no bytes are missing without one.
@@ -142,6 +148,14 @@ public final class Connection extends ByteToMessageDecoder {
     return lost;
   }
 
+  /**
+   * Answers data with a window update and a ping, unless a ping is under way. grpc-go estimates the
+   * bandwidth this way, so a reply that travels alone wakes its server once more.
+   */
+  public void pingAfterData() {
+    pingsAfterData = true;
+  }
+
   /** Opens a call without sending a message yet. */
   public Call open(String path, Replies replies) {
     Call call = new Call(nextStream, replies);
@@ -170,7 +184,8 @@ public final class Connection extends ByteToMessageDecoder {
   public void flush() {
     if (!reading && context != null && lost == null && out.isReadable()) {
       ByteBuf full = out;
-      out = context.alloc().directBuffer(OUT_BYTES);
+      boolean small = full.readableBytes() <= SMALL_OUT_BYTES;
+      out = context.alloc().directBuffer(small ? SMALL_OUT_BYTES : OUT_BYTES);
       context.writeAndFlush(full, context.voidPromise());
     }
   }
@@ -249,7 +264,7 @@ public final class Connection extends ByteToMessageDecoder {
     if (out != Unpooled.EMPTY_BUFFER) {
       return;
     }
-    out = ctx.alloc().directBuffer(OUT_BYTES);
+    out = ctx.alloc().directBuffer(SMALL_OUT_BYTES);
     out.writeBytes(PREFACE);
     frame(12, SETTINGS, 0, 0);
     out.writeShort(SETTING_TABLE_SIZE).writeInt(0);
@@ -357,6 +372,8 @@ public final class Connection extends ByteToMessageDecoder {
         if ((flags & ACK) == 0) {
           frame(length, PING, ACK, 0);
           out.writeBytes(in, in.readerIndex(), length);
+        } else {
+          pinging = false;
         }
       }
       case GOAWAY -> lose("the server closes the connection");
@@ -424,10 +441,16 @@ public final class Connection extends ByteToMessageDecoder {
       bodyLength -= 1 + in.readUnsignedByte();
     }
     unacknowledgedBytes += length;
-    if (unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
+    boolean ping = pingsAfterData && !pinging && length > 0;
+    if (ping || unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
       frame(4, WINDOW_UPDATE, 0, 0);
       out.writeInt((int) unacknowledgedBytes);
       unacknowledgedBytes = 0;
+    }
+    if (ping) {
+      pinging = true;
+      frame(Long.BYTES, PING, 0, 0);
+      out.writeLong(0);
     }
     @Nullable Call call = calls.get(stream);
     if (call == null) {

@@ -18,7 +18,7 @@ public final class HistoryWatch implements AutoCloseable {
   private HistoryWatch(Connector connector, List<Endpoint> endpoints) {
     loop = connector.nextLoop();
     link = new Link(connector, loop, endpoints, 0);
-    watcher = new Watcher(loop, link, KeySpace.PREFIX, new Watcher.Observer() {});
+    watcher = new Watcher(link, KeySpace.PREFIX, new Watcher.Observer() {});
   }
 
   /**
@@ -46,10 +46,6 @@ public final class HistoryWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    loop.execute(
-        () -> {
-          watcher.stop();
-          link.close();
-        });
+    loop.execute(link::close);
   }
 }

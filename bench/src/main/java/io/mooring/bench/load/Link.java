@@ -6,64 +6,121 @@ import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.Replies;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that is opened again, to the next server, when it is lost. It belongs to one event
- * loop.
+ * The way of one client to a cluster: a connection that is opened again, to the next server, when
+ * it is lost; or, as in etcd's Go client, one to each server. It belongs to one event loop.
  */
 final class Link {
 
-  static final int RETRY_MS = 20;
+  private static final int RETRY_MS = 20;
 
   private final Connector connector;
   private final EventLoop loop;
   private final List<Endpoint> endpoints;
-  private int next;
-  private boolean connecting;
+  private final boolean likeGo;
+  private final List<Slot> slots = new ArrayList<>();
+  private int turn;
   private boolean closed;
-  private @Nullable Connection connection;
   private String failure = "";
 
+  /** The place of one connection. */
+  private final class Slot {
+    int server;
+    @Nullable Connection connection;
+    @Nullable CompletableFuture<Connection> opening;
+
+    Slot(int server) {
+      this.server = server;
+    }
+
+    CompletableFuture<Connection> connect() {
+      if (opening != null) {
+        return opening;
+      }
+      Endpoint next = endpoints.get(Math.floorMod(likeGo ? server : server++, endpoints.size()));
+      CompletableFuture<Connection> result = new CompletableFuture<>();
+      opening = result;
+      var unused =
+          connector
+              .connect(loop, next)
+              .whenCompleteAsync(
+                  (opened, cause) -> {
+                    opening = null;
+                    connection = opened;
+                    if (opened == null) {
+                      result.completeExceptionally(cause);
+                      return;
+                    }
+                    if (closed) {
+                      opened.close();
+                    } else if (likeGo) {
+                      opened.pingAfterData();
+                    }
+                    result.complete(opened);
+                  },
+                  loop);
+      return result;
+    }
+
+    boolean isOpen() {
+      return connection != null && connection.lost() == null;
+    }
+
+    void close() {
+      if (connection != null) {
+        connection.close();
+        connection = null;
+      }
+    }
+  }
+
   /**
-   * Creates a link that is not connected yet.
+   * Creates a link of one connection, which is not open yet.
    *
    * @param number chooses the first server, so that many links spread evenly over all
    */
   Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number) {
+    this(connector, loop, endpoints, number, false);
+  }
+
+  /** Creates a link that may be like a Go client's, whose calls take turns at all servers. */
+  Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number, boolean likeGo) {
     this.connector = connector;
     this.loop = loop;
     this.endpoints = endpoints;
-    this.next = number;
-  }
-
-  /** Opens a connection to the next server. */
-  CompletableFuture<Connection> connect() {
-    connecting = true;
-    Endpoint server = endpoints.get(Math.floorMod(next++, endpoints.size()));
-    return connector
-        .connect(loop, server)
-        .whenCompleteAsync(
-            (opened, failure) -> {
-              connecting = false;
-              connection = opened;
-              if (closed) {
-                close();
-              }
-            },
-            loop);
-  }
-
-  /** Returns the connection; null while there is none, and then opens one. */
-  @Nullable Connection usable() {
-    if (connection != null && connection.lost() == null) {
-      return connection;
+    this.likeGo = likeGo;
+    for (int i = 0; i < (likeGo ? endpoints.size() : 1); i++) {
+      slots.add(new Slot(number + i));
     }
-    if (!connecting && !closed) {
-      connect();
+  }
+
+  /** Opens the connections. */
+  CompletableFuture<Void> connect() {
+    return CompletableFuture.allOf(
+        slots.stream().map(Slot::connect).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Closes the connections, and opens new ones. */
+  void reconnect() {
+    slots.forEach(Slot::close);
+    var unused = connect();
+  }
+
+  /** Returns the connection for the next call, or null while none is open. Opens lost ones. */
+  @Nullable Connection usable() {
+    for (int i = 0; i < slots.size() && !closed; i++) {
+      Slot slot = slots.get(turn);
+      turn = turn + 1 == slots.size() ? 0 : turn + 1;
+      if (slot.isOpen()) {
+        return slot.connection;
+      }
+      var unused = slot.connect();
     }
     return null;
   }
@@ -77,7 +134,7 @@ final class Link {
   void callUntilDone(String path, ByteBuf request, Runnable done) {
     @Nullable Connection open = usable();
     if (open == null) {
-      repeatLater(path, request, done);
+      retry(() -> callUntilDone(path, request, done));
       return;
     }
     open.call(
@@ -96,22 +153,30 @@ final class Link {
               done.run();
             } else {
               failure = reason;
-              repeatLater(path, request, done);
+              retry(() -> callUntilDone(path, request, done));
             }
           }
         });
   }
 
-  private void repeatLater(String path, ByteBuf request, Runnable done) {
-    loop.schedule(
+  /**
+   * Runs a task after a pause, and flushes. Without a connection the pause begins when the attempt
+   * to open one has ended: thousands of polling clients would take the generator's core.
+   */
+  void retry(Runnable task) {
+    Runnable attempt =
         () -> {
           if (!closed) {
-            callUntilDone(path, request, done);
+            task.run();
             flush();
           }
-        },
-        RETRY_MS,
-        TimeUnit.MILLISECONDS);
+        };
+    @Nullable CompletableFuture<?> opening = slots.get(turn).opening;
+    if (opening == null || slots.stream().anyMatch(Slot::isOpen)) {
+      opening = CompletableFuture.completedFuture(null);
+    }
+    var unused =
+        opening.handle((open, cause) -> loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS));
   }
 
   /** Returns why the last call failed that did; empty if all have succeeded. */
@@ -121,15 +186,16 @@ final class Link {
 
   /** Sends what has gathered. */
   void flush() {
-    if (connection != null) {
-      connection.flush();
+    for (int i = 0; i < slots.size(); i++) {
+      @Nullable Connection connection = slots.get(i).connection;
+      if (connection != null) {
+        connection.flush();
+      }
     }
   }
 
   void close() {
     closed = true;
-    if (connection != null) {
-      connection.close();
-    }
+    slots.forEach(Slot::close);
   }
 }

@@ -1,179 +1,224 @@
 package io.mooring.bench.load;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
-import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
-import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.client.Replies;
+import io.mooring.bench.load.RegistryShape.Style;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The clients of a service registry: instances that keep their leases alive and change now and
- * then, and watchers that must see every change of every instance.
+ * then, and watchers that must see every change of their service.
  *
- * <p>All clients go on when a member dies: they connect to the next one, repeat what failed, and
- * watch on from the revision behind the last that they saw. Everything runs on one event loop; the
- * public methods may be called from any thread.
+ * <p>All clients go on when a member dies: they use another, repeat what failed, and watch on from
+ * the revision after the last that they saw. Everything runs on one event loop; the public methods
+ * may be called from any thread.
  */
-public final class Registry {
-
-  private static final String PREFIX = "bench-registry/";
-  private static final long FIRST_LEASE = 7_587_870_000_000L;
-  private static final int MIN_TTL_SECONDS = 10;
-  private static final int RENEWALS_PER_TTL = 3;
-  private static final int MAX_RENEWALS_PER_SECOND = 200_000;
-  private static final int INSTANCES_PER_STREAM = 50_000;
-  private static final int TICK_MS = 50;
-  private static final int CALLS_AT_ONCE = 100;
-  private static final int WATCH_LINKS = 8;
+public final class Registry implements AutoCloseable {
 
   private final EventLoop loop;
-  private final int instances;
-  private final Link writing;
-  private final Link renewing;
-  private final WatcherGroup watchers;
+  private final RegistryShape shape;
+  private final List<Link> clients = new ArrayList<>();
+  private final List<Link> allLinks = new ArrayList<>();
+  private final List<Service> services = new ArrayList<>();
+  private final List<Watcher> watchers = new ArrayList<>();
+  private final Renewals renewals;
+  private final KeySpace values;
+  private final SplittableRandom random = new SplittableRandom(1);
 
-  /** The intended times of the changes. The number of a change is its index, and its value. */
-  private final List<Long> startsNs = new ArrayList<>();
+  /** For each instance, the events of its deletion that watchers still have to get. */
+  private final int[] unseenDeletes;
 
-  private final Histogram latencies = Recorder.newHistogram();
-  private final List<RenewalStream> renewals = new ArrayList<>();
-  private final BitSet granted = new BitSet();
-
-  /** Instances whose renewal was answered with the end of their lease. */
-  private final BitSet lost = new BitSet();
-
-  /** When each lease was granted, or its last renewal was sent. */
-  private final long[] renewedNs;
+  private final BitSet vanished = new BitSet();
+  private final BitSet reregistering = new BitSet();
 
   /** Instances that have stopped renewing, and whose keys are still there. */
   private final BitSet dying = new BitSet();
 
+  private final Histogram toEach = Recorder.newHistogram();
+  private final Histogram toLast = Recorder.newHistogram();
   private final Histogram expiries = Recorder.newHistogram();
-  private final LongAdder renewed = new LongAdder();
-  private final long createdNs = System.nanoTime();
-  private int open;
-  private long renewalCount;
-  private boolean stopped;
+  private final CompletableFuture<Void> watching = new CompletableFuture<>();
+  private CompletableFuture<Void> settled = new CompletableFuture<>();
+  private int acceptedWatchers;
+  private long unseenEvents;
+  private long changes;
+  private boolean closed;
 
   /**
    * What the watchers saw.
    *
    * @param latencies microseconds from the intended time of each change until the last watcher has
-   *     it
+   *     it, since the last outcome
    * @param missed events that a watcher never got
    * @param expired instances that vanished although their leases were renewed
    */
   public record Outcome(Histogram latencies, long missed, long expired) {}
 
-  /** Creates clients that are not connected yet. */
-  public Registry(Connector connector, List<Endpoint> endpoints, int instances, int watcherCount) {
+  /** Creates the clients of {@link RegistryShape#oneService}. */
+  public Registry(Connector connector, List<Endpoint> members, int instances, int watcherCount) {
+    this(connector, members, RegistryShape.oneService(instances, watcherCount));
+  }
+
+  /** Creates clients that connect when they need to. */
+  public Registry(Connector connector, List<Endpoint> members, RegistryShape shape) {
     this.loop = connector.nextLoop();
-    this.instances = instances;
-    this.renewedNs = new long[instances];
-    this.writing = new Link(connector, loop, endpoints, 0);
-    this.renewing = new Link(connector, loop, endpoints, 1);
-    this.watchers =
-        new WatcherGroup(
-            connector, loop, endpoints, PREFIX, watcherCount, WATCH_LINKS, new Sightings());
-    for (int i = 0; i < instances; i += INSTANCES_PER_STREAM) {
-      renewals.add(new RenewalStream());
+    this.shape = shape;
+    values = KeySpace.of(shape.instances(), shape.valueBytes(), 0);
+    unseenDeletes = new int[shape.instances()];
+    IntFunction<Link> newLink =
+        number -> {
+          Link link = new Link(connector, loop, members, number, shape.style() == Style.GO);
+          allLinks.add(link);
+          return link;
+        };
+    for (int i = 0; i < shape.clients(); i++) {
+      clients.add(newLink.apply(i));
+    }
+    List<Link> renewing = shape.style() == Style.BATCHED ? List.of(newLink.apply(1)) : clients;
+    renewals = new Renewals(loop, shape, renewing, vanished::set);
+    for (int i = 0; i < shape.services(); i++) {
+      services.add(new Service(shape.prefix(i)));
+    }
+    List<Link> watchLinks = new ArrayList<>();
+    for (int i = 0; i < shape.watchConnections(); i++) {
+      watchLinks.add(newLink.apply(i));
+    }
+    addWatchers(watchLinks);
+  }
+
+  private void addWatchers(List<Link> own) {
+    int lastClient = -1;
+    for (int i = 0; i < shape.watchers(); i++) {
+      Service service = service(i);
+      service.watcherCount++;
+      int client = (int) ((long) i * clients.size() / shape.watchers());
+      if (own.isEmpty() && client == lastClient) {
+        watchers.get(watchers.size() - 1).add(service.prefix, service);
+      } else {
+        Link link = own.isEmpty() ? clients.get(client) : own.get(i % own.size());
+        watchers.add(new Watcher(link, service.prefix, service));
+      }
+      lastClient = client;
     }
   }
 
-  /**
-   * Returns the TTL of the leases. It is longer for very many, which limits the renewals a second.
-   */
-  public static int ttlSeconds(int instances) {
-    return Math.max(MIN_TTL_SECONDS, instances * RENEWALS_PER_TTL / MAX_RENEWALS_PER_SECOND);
+  /** Opens all connections. The future fails if one cannot be opened. */
+  public CompletableFuture<Void> connect() {
+    return each(allLinks.size(), i -> allLinks.get(i).connect());
   }
 
-  /** Returns how many renewals have succeeded so far. Any thread. */
-  public long renewed() {
-    return renewed.sum();
+  /** Closes all connections, and opens them again at once. */
+  public void reconnect() {
+    loop.execute(() -> allLinks.forEach(Link::reconnect));
   }
 
-  /** Grants every instance a lease and puts its key. The future completes behind the last. */
+  /** Grants every instance a lease and puts its key. The future completes after the last. */
   public CompletableFuture<Void> register() {
-    loop.execute(this::renew);
-    return each(
-            instances,
-            "/etcdserverpb.Lease/LeaseGrant",
-            i ->
-                LeaseGrantRequest.newBuilder()
-                    .setID(FIRST_LEASE + i)
-                    .setTTL(ttlSeconds(instances))
-                    .build(),
-            i -> {
-              granted.set(i);
-              renewedNs[i] = System.nanoTime();
-            })
-        .thenCompose(all -> each(instances, "/etcdserverpb.KV/Put", i -> put(i, ""), i -> {}));
+    loop.execute(renewals::start);
+    return each(shape.instances(), this::register);
+  }
+
+  private CompletableFuture<Void> register(int instance) {
+    long id = renewals.nextLease(instance);
+    var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(shape.ttlSeconds()).build();
+    return send(instance, "/etcdserverpb.Lease/LeaseGrant", grant)
+        .thenCompose(
+            granted -> {
+              renewals.keep(instance);
+              CompletableFuture<Void> put = put(instance, System.nanoTime());
+              client(instance).flush();
+              return put;
+            });
   }
 
   /** Starts all watchers. The future completes when the server has accepted each of them. */
   public CompletableFuture<Void> watch() {
-    return watchers.start();
+    loop.execute(
+        () -> {
+          watchers.forEach(Watcher::start);
+          allLinks.forEach(Link::flush);
+        });
+    return watching;
   }
 
   /** Changes instances at a fixed rate for some time; the future completes at its end. */
   public CompletableFuture<Void> change(int perSecond, int seconds) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    long startNs = System.nanoTime();
-    later(0, () -> changeDue(startNs, 1e9 / perSecond, 0, perSecond * seconds, done));
-    return done;
-  }
-
-  private void changeDue(
-      long startNs, double gapNs, int first, int count, CompletableFuture<Void> done) {
-    int next = first;
-    while (next < count && startNs + (long) (next * gapNs) - System.nanoTime() <= 0) {
-      change(startNs + (long) (next * gapNs));
-      next++;
-    }
-    int from = next;
-    if (from < count) {
-      later(1, () -> changeDue(startNs, gapNs, from, count, done));
-    } else {
-      done.complete(null);
-    }
+    return atRate(
+        perSecond,
+        seconds,
+        intendedNs -> {
+          int instance = nextInstance();
+          var unused = put(instance, intendedNs);
+          client(instance).flush();
+        });
   }
 
   /** Changes a number of instances at once, as a new release does. */
   public void deploy(int count) {
-    later(
-        0,
+    loop.execute(
         () -> {
           for (int i = 0; i < count; i++) {
-            change(System.nanoTime());
+            var unused = put(nextInstance(), System.nanoTime());
           }
+          clients.forEach(Link::flush);
         });
   }
 
-  private void change(long intendedNs) {
-    int number = startsNs.size();
-    startsNs.add(intendedNs);
-    open++;
-    PutRequest put = put(number % instances, Integer.toString(number));
-    writing.callUntilDone("/etcdserverpb.KV/Put", encoded(put), () -> {});
+  /**
+   * Restarts instances at a fixed rate for some time: each deletes its key, and registers with a
+   * new lease while the old one lapses. One whose last restart is still under way misses its turn.
+   */
+  public CompletableFuture<Void> reregister(int perSecond, int seconds) {
+    return atRate(perSecond, seconds, intendedNs -> reregister(nextInstance()));
+  }
+
+  private void reregister(int instance) {
+    if (reregistering.get(instance)) {
+      return;
+    }
+    reregistering.set(instance);
+    renewals.drop(instance);
+    unseenDeletes[instance] += service(instance).watcherCount;
+    unseenEvents += service(instance).watcherCount;
+    var delete = DeleteRangeRequest.newBuilder().setKey(key(instance)).build();
+    var unused =
+        send(instance, "/etcdserverpb.KV/DeleteRange", delete)
+            .thenCompose(deleted -> register(instance))
+            .thenRun(
+                () -> {
+                  reregistering.clear(instance);
+                  checkSettled();
+                });
+  }
+
+  /** Returns how many renewals have succeeded so far. */
+  public long renewed() {
+    return renewals.answered();
+  }
+
+  /** Returns the microseconds from each put to each of its watchers, since the last call. */
+  public CompletableFuture<Histogram> latencies() {
+    return CompletableFuture.supplyAsync(() -> take(toEach), loop);
   }
 
   /**
@@ -182,10 +227,10 @@ public final class Registry {
    * @param patienceSeconds after this time, what has not arrived counts as missed
    */
   public CompletableFuture<Outcome> outcome(int patienceSeconds) {
-    CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(patienceSeconds);
-    later(0, () -> awaitViews(deadlineNs, outcome));
-    return outcome;
+    return onLoop(
+        () ->
+            settle(patienceSeconds)
+                .thenApply(end -> new Outcome(take(toLast), unseenEvents, vanished.cardinality())));
   }
 
   /**
@@ -195,185 +240,239 @@ public final class Registry {
    * @return microseconds from the end of each TTL until the first watcher sees the key go
    */
   public CompletableFuture<Histogram> die(int count, int patienceSeconds) {
-    CompletableFuture<Histogram> done = new CompletableFuture<>();
-    long deadlineNs =
-        System.nanoTime() + TimeUnit.SECONDS.toNanos(ttlSeconds(instances) + patienceSeconds);
-    later(
-        0,
+    return onLoop(
         () -> {
+          unseenEvents = 0; // the outcome has counted them, and they must not be awaited again
           for (int i = 0; i < count; i++) {
-            int instance = (int) ((long) i * instances / count);
-            dying.set(instance, !lost.get(instance));
-            granted.clear(instance);
+            int instance = (int) ((long) i * shape.instances() / count);
+            dying.set(instance, !vanished.get(instance));
+            renewals.drop(instance);
           }
-          awaitExpiries(deadlineNs, done);
+          return settle(shape.ttlSeconds() + patienceSeconds)
+              .thenApply(
+                  end -> {
+                    dying.stream().forEach(this::recordExpiry);
+                    dying.clear();
+                    return take(expiries);
+                  });
         });
-    return done;
-  }
-
-  private void awaitExpiries(long deadlineNs, CompletableFuture<Histogram> done) {
-    if (!dying.isEmpty() && System.nanoTime() - deadlineNs < 0) {
-      later(TICK_MS, () -> awaitExpiries(deadlineNs, done));
-      return;
-    }
-    dying.stream().forEach(this::recordExpiry);
-    dying.clear();
-    done.complete(expiries);
   }
 
   /** Revokes all leases and closes the connections. */
   public CompletableFuture<Void> finish() {
-    loop.execute(() -> stopped = true);
+    loop.execute(renewals::stop);
     return each(
-            instances,
-            "/etcdserverpb.Lease/LeaseRevoke",
-            i -> LeaseRevokeRequest.newBuilder().setID(FIRST_LEASE + i).build(),
-            granted::clear)
-        .thenRun(
-            () -> {
-              writing.close();
-              renewing.close();
-              watchers.close();
-            });
+            shape.instances(),
+            i ->
+                send(
+                    i,
+                    "/etcdserverpb.Lease/LeaseRevoke",
+                    LeaseRevokeRequest.newBuilder().setID(renewals.lease(i)).build()))
+        .thenRun(this::close);
   }
 
-  private void awaitViews(long deadlineNs, CompletableFuture<Outcome> outcome) {
-    if (open > 0 && System.nanoTime() - deadlineNs < 0) {
-      later(TICK_MS, () -> awaitViews(deadlineNs, outcome));
-      return;
+  /** Closes the connections, and leaves the leases to lapse. */
+  @Override
+  public void close() {
+    loop.execute(
+        () -> {
+          closed = true;
+          renewals.stop();
+          allLinks.forEach(Link::close);
+        });
+  }
+
+  private int nextInstance() {
+    return (int) (changes++ % shape.instances());
+  }
+
+  private Link client(int instance) {
+    return clients.get(instance % clients.size());
+  }
+
+  private Service service(int instanceOrWatcher) {
+    return services.get(instanceOrWatcher % services.size());
+  }
+
+  private ByteString key(int instance) {
+    return ByteString.copyFromUtf8(service(instance).prefix + instance);
+  }
+
+  private CompletableFuture<Void> put(int instance, long intendedNs) {
+    int number = watching.isDone() ? service(instance).expect(intendedNs) : Service.UNWATCHED;
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setKey(key(instance)).setLease(renewals.lease(instance));
+    if (shape.valueBytes() == 0) {
+      put.setValue(ByteString.copyFromUtf8(Integer.toString(number)));
+    } else {
+      ByteBuf value = Unpooled.buffer(shape.valueBytes());
+      values.writeValue(value, number, random.nextLong());
+      put.setValue(ByteString.copyFrom(value.nioBuffer()));
     }
-    long expired = Math.max(watchers.deletedKeys(), lost.cardinality());
-    watchers
-        .missing(0, startsNs.size())
-        .thenAccept(missed -> outcome.complete(new Outcome(latencies, missed, expired)));
+    return call(instance, "/etcdserverpb.KV/Put", put.build());
   }
 
-  /** Takes what the watchers see. */
-  private final class Sightings implements WatcherGroup.Observer {
-    @Override
-    public void seenByAll(int change, long firstNs, long lastNs) {
-      open--;
-      Recorder.record(latencies, startsNs.get(change), lastNs);
-    }
-
-    @Override
-    public void deleted(int instance) {
-      if (dying.get(instance)) {
-        dying.clear(instance);
-        recordExpiry(instance);
-      }
-    }
+  /** Makes a call that leaves with the next flush of the instance's client. */
+  private CompletableFuture<Void> call(int instance, String path, MessageLite request) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    ByteBuf encoded = Unpooled.wrappedBuffer(request.toByteArray());
+    client(instance).callUntilDone(path, encoded, () -> done.complete(null));
+    return done;
   }
 
-  private void recordExpiry(int instance) {
-    long dueNs = renewedNs[instance] + TimeUnit.SECONDS.toNanos(ttlSeconds(instances));
-    Recorder.record(expiries, dueNs, System.nanoTime());
+  private CompletableFuture<Void> send(int instance, String path, MessageLite request) {
+    CompletableFuture<Void> done = call(instance, path, request);
+    client(instance).flush();
+    return done;
   }
 
-  private static PutRequest put(int instance, String value) {
-    return PutRequest.newBuilder()
-        .setKey(ByteString.copyFromUtf8(PREFIX + instance))
-        .setValue(ByteString.copyFromUtf8(value))
-        .setLease(FIRST_LEASE + instance)
-        .build();
-  }
+  /** Runs a task for each number, a bounded number at a time. */
+  private CompletableFuture<Void> each(int count, IntFunction<CompletableFuture<?>> task) {
+    class Tasks {
+      final CompletableFuture<Void> done = new CompletableFuture<>();
+      int started;
+      int ended;
 
-  private static ByteBuf encoded(MessageLite message) {
-    return Unpooled.wrappedBuffer(message.toByteArray());
-  }
-
-  /** Renews each lease three times in its life, a few with every tick. */
-  private void renew() {
-    if (stopped) {
-      return;
-    }
-    @Nullable Connection connection = renewing.usable();
-    if (connection != null) {
-      double perSecond = (double) instances * RENEWALS_PER_TTL / ttlSeconds(instances);
-      long due = (long) ((System.nanoTime() - createdNs) / 1e9 * perSecond);
-      for (renewalCount = Math.max(renewalCount, due - instances);
-          renewalCount < due;
-          renewalCount++) {
-        int instance = (int) (renewalCount % instances);
-        if (granted.get(instance)) {
-          renewals.get(instance % renewals.size()).send(connection, instance);
+      void startNext() {
+        if (started < count && !done.isDone()) {
+          var unused =
+              task.apply(started++)
+                  .whenComplete(
+                      (result, failure) -> {
+                        if (failure != null) {
+                          done.completeExceptionally(failure);
+                        } else if (++ended == count) {
+                          done.complete(null);
+                        }
+                        startNext();
+                      });
         }
       }
     }
-    later(TICK_MS, this::renew);
+    Tasks tasks = new Tasks();
+    for (int i = 0; i < shape.callsAtOnce(); i++) {
+      loop.execute(tasks::startNext);
+    }
+    return tasks.done;
   }
 
-  /** Makes a call for each number, a bounded number at a time. */
-  private CompletableFuture<Void> each(
-      int count, String path, IntFunction<MessageLite> request, IntConsumer answered) {
+  /** Runs an action at even intervals, each at its own time, which it is given. */
+  private CompletableFuture<Void> atRate(int perSecond, int seconds, LongConsumer action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    int[] state = {0, 0};
-    Runnable[] next = new Runnable[1];
-    next[0] =
-        () -> {
-          if (state[0] < count) {
-            int number = state[0]++;
-            writing.callUntilDone(
-                path,
-                encoded(request.apply(number)),
-                () -> {
-                  answered.accept(number);
-                  state[1]++;
-                  if (state[1] == count) {
-                    done.complete(null);
-                  }
-                  next[0].run();
-                });
+    long startNs = System.nanoTime();
+    loop.execute(
+        new Runnable() {
+          private long count;
+
+          @Override
+          public void run() {
+            action.accept(dueNs());
+            if (++count == (long) perSecond * seconds || closed) {
+              done.complete(null);
+            } else {
+              var unused = loop.schedule(this, dueNs() - System.nanoTime(), NANOSECONDS);
+            }
           }
-        };
-    later(
-        0,
-        () -> {
-          for (int i = 0; i < CALLS_AT_ONCE; i++) {
-            next[0].run();
+
+          private long dueNs() {
+            return startNs + (long) (count * 1e9 / perSecond);
           }
         });
     return done;
   }
 
-  private void later(int ms, Runnable task) {
-    loop.schedule(
-        () -> {
-          task.run();
-          writing.flush();
-          renewing.flush();
-        },
-        ms,
-        TimeUnit.MILLISECONDS);
+  private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> step) {
+    return CompletableFuture.completedFuture(step).thenComposeAsync(Supplier::get, loop);
   }
 
-  private final class RenewalStream implements Replies {
-    private final ByteBuf request = Unpooled.buffer();
-    private Connection.@Nullable Call call;
+  /** Completes when the watchers have all that is to come, or after some seconds. */
+  private CompletableFuture<Void> settle(int seconds) {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    settled = end;
+    var unused = loop.schedule(() -> end.complete(null), seconds, SECONDS);
+    checkSettled();
+    return end;
+  }
 
-    void send(Connection connection, int instance) {
-      if (call == null) {
-        call = connection.open("/etcdserverpb.Lease/LeaseKeepAlive", this);
-      }
-      Protobuf.writeNumber(
-          request.clear(), LeaseKeepAliveRequest.ID_FIELD_NUMBER, FIRST_LEASE + instance);
-      call.send(request, false);
-      renewedNs[instance] = System.nanoTime();
+  private void checkSettled() {
+    if (unseenEvents <= 0 && reregistering.isEmpty() && dying.isEmpty()) {
+      settled.complete(null);
+    }
+  }
+
+  private void recordExpiry(int instance) {
+    Recorder.record(expiries, renewals.deadlineNs(instance), System.nanoTime());
+  }
+
+  private static Histogram take(Histogram recorded) {
+    Histogram copy = recorded.copy();
+    recorded.reset();
+    return copy;
+  }
+
+  private static final class Change {
+    final long intendedNs;
+    int views;
+
+    Change(long intendedNs) {
+      this.intendedNs = intendedNs;
+    }
+  }
+
+  /** Takes what the watchers of one service see. It numbers its changes from 1. */
+  private final class Service implements Watcher.Observer {
+
+    /** The number of a put before the watchers, which those at a lagging member may still see. */
+    static final int UNWATCHED = 0;
+
+    final String prefix;
+    int watcherCount;
+    private final List<Change> expected = new ArrayList<>();
+
+    Service(String prefix) {
+      this.prefix = prefix;
+    }
+
+    int expect(long intendedNs) {
+      expected.add(new Change(intendedNs));
+      unseenEvents += watcherCount;
+      return expected.size();
     }
 
     @Override
-    public void message(ByteBuf message) {
-      if (Protobuf.number(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) == 0) {
-        lost.set(
-            (int) (Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER) - FIRST_LEASE));
+    public void accepted() {
+      if (++acceptedWatchers == shape.watchers()) {
+        watching.complete(null);
+      }
+    }
+
+    @Override
+    public void changed(int number) {
+      if (number == UNWATCHED) {
+        return;
+      }
+      Change change = expected.get(number - 1);
+      long nowNs = System.nanoTime();
+      Recorder.record(toEach, change.intendedNs, nowNs);
+      if (++change.views == watcherCount) {
+        Recorder.record(toLast, change.intendedNs, nowNs);
+      }
+      unseenEvents--;
+      checkSettled();
+    }
+
+    @Override
+    public void deleted(int instance) {
+      if (unseenDeletes[instance] > 0) {
+        unseenDeletes[instance]--;
+        unseenEvents--;
+      } else if (dying.get(instance)) {
+        dying.clear(instance);
+        recordExpiry(instance);
       } else {
-        renewed.increment();
+        vanished.set(instance);
       }
-    }
-
-    @Override
-    public void end(int status, String reason) {
-      call = null;
+      checkSettled();
     }
   }
 }

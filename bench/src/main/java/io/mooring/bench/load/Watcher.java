@@ -3,18 +3,20 @@ package io.mooring.bench.load;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
+import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Replies;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.EventLoop;
+import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that watches a prefix on a stream of its own. When it loses its connection, it watches
- * on from the revision behind the last that it saw, on the next server.
+ * A client that watches one or more prefixes on a stream of its own. When it loses its connection,
+ * it watches on from the revision after the last that it saw, on the next server, until its link is
+ * closed.
  *
  * <p>Values begin with the number of a change in decimal digits; a value without one is no change.
  * Replies are read by hand: with a thousand watchers, message objects would make the load generator
@@ -43,30 +45,43 @@ final class Watcher implements Replies {
     default void deleted(int number) {}
   }
 
-  private final EventLoop loop;
+  private static final class Watch {
+    final String prefix;
+    final Observer observer;
+    final BitSet seen = new BitSet();
+    long nextRevision;
+
+    Watch(String prefix, Observer observer) {
+      this.prefix = prefix;
+      this.observer = observer;
+    }
+  }
+
   private final Link link;
-  private final String prefix;
-  private final Observer observer;
-  private final BitSet seen = new BitSet();
-  private long nextRevision;
+
+  /** The id of a watch is its index. */
+  private final List<Watch> watches = new ArrayList<>(1);
+
   private long eventCount;
-  private boolean stopped;
 
   /**
    * Creates a watcher that does not watch yet.
    *
    * @param prefix the keys to watch; it must end with a slash
    */
-  Watcher(EventLoop loop, Link link, String prefix, Observer observer) {
-    this.loop = loop;
+  Watcher(Link link, String prefix, Observer observer) {
     this.link = link;
-    this.prefix = prefix;
-    this.observer = observer;
+    add(prefix, observer);
+  }
+
+  /** Adds a watch to the stream, before the start. */
+  void add(String prefix, Observer observer) {
+    watches.add(new Watch(prefix, observer));
   }
 
   /** Like {@link #start}, with the events from a past revision on. */
   void startAt(long revision) {
-    nextRevision = revision;
+    watches.forEach(watch -> watch.nextRevision = revision);
     start();
   }
 
@@ -76,61 +91,52 @@ final class Watcher implements Replies {
 
   /** Opens the stream, as soon as there is a connection. */
   void start() {
-    if (stopped) {
-      return;
-    }
     @Nullable Connection connection = link.usable();
     if (connection == null) {
-      startLater();
+      link.retry(this::start);
       return;
     }
-    WatchCreateRequest all =
-        WatchCreateRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(prefix))
-            .setRangeEnd(ByteString.copyFromUtf8(prefix.replace('/', '0')))
-            .setStartRevision(nextRevision)
-            .build();
-    WatchRequest request = WatchRequest.newBuilder().setCreateRequest(all).build();
-    connection
-        .open("/etcdserverpb.Watch/Watch", this)
-        .send(Unpooled.wrappedBuffer(request.toByteArray()), false);
-  }
-
-  private void startLater() {
-    loop.schedule(
-        () -> {
-          start();
-          link.flush();
-        },
-        Link.RETRY_MS,
-        TimeUnit.MILLISECONDS);
-  }
-
-  /** Ends the watcher; its link stays open. */
-  void stop() {
-    stopped = true;
+    Connection.Call stream = connection.open("/etcdserverpb.Watch/Watch", this);
+    for (int id = 0; id < watches.size(); id++) {
+      Watch watch = watches.get(id);
+      WatchCreateRequest create =
+          WatchCreateRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8(watch.prefix))
+              .setRangeEnd(ByteString.copyFromUtf8(watch.prefix.replaceFirst("/$", "0")))
+              .setStartRevision(watch.nextRevision)
+              .setWatchId(id) // 0 leaves it to the server, which begins with 0
+              .build();
+      WatchRequest request = WatchRequest.newBuilder().setCreateRequest(create).build();
+      stream.send(Unpooled.wrappedBuffer(request.toByteArray()), false);
+    }
   }
 
   @Override
   public void message(ByteBuf message) {
-    if (nextRevision == 0) {
+    long id =
+        watches.size() == 1 ? 0 : Protobuf.number(message, WatchResponse.WATCH_ID_FIELD_NUMBER);
+    if (id < 0) {
+      return; // a refusal: the watch is never accepted, or misses its events
+    }
+    Watch watch = watches.get((int) id);
+    if (watch.nextRevision == 0) {
       int start = message.readerIndex();
-      nextRevision = Writes.revision(message) + 1;
+      watch.nextRevision = Writes.revision(message) + 1;
       message.readerIndex(start);
-      observer.accepted();
+      watch.observer.accepted();
     }
     while (message.isReadable()) {
       int tag = (int) Protobuf.readVarint(message);
       if (tag == EVENTS) {
         eventCount++;
-        event(message);
+        event(watch, message);
       } else {
         Protobuf.skip(message, tag);
       }
     }
   }
 
-  private void event(ByteBuf message) {
+  private static void event(Watch watch, ByteBuf message) {
     int end = endOfField(message);
     boolean deletion = false;
     int change = -1;
@@ -139,30 +145,30 @@ final class Watcher implements Replies {
       if (tag == EVENT_TYPE) {
         deletion = Protobuf.readVarint(message) != 0;
       } else if (tag == EVENT_KEY_VALUE) {
-        change = keyValue(message, deletion);
+        change = keyValue(watch, message, deletion);
       } else {
         Protobuf.skip(message, tag);
       }
     }
     if (deletion) {
-      observer.deleted(change);
-    } else if (change >= 0 && !seen.get(change)) {
-      seen.set(change);
-      observer.changed(change);
+      watch.observer.deleted(change);
+    } else if (change >= 0 && !watch.seen.get(change)) {
+      watch.seen.set(change);
+      watch.observer.changed(change);
     }
   }
 
   /** Returns the number at the start of the value, or in a deleted key; −1 if there is none. */
-  private int keyValue(ByteBuf message, boolean deleted) {
+  private static int keyValue(Watch watch, ByteBuf message, boolean deleted) {
     int end = endOfField(message);
     int change = -1;
     while (message.readerIndex() < end) {
       int tag = (int) Protobuf.readVarint(message);
       if (tag == MOD_REVISION) {
-        nextRevision = Protobuf.readVarint(message) + 1;
+        watch.nextRevision = Protobuf.readVarint(message) + 1;
       } else if (tag == (deleted ? KEY : VALUE)) {
         int valueEnd = endOfField(message);
-        message.skipBytes(deleted ? prefix.length() : 0);
+        message.skipBytes(deleted ? watch.prefix.length() : 0);
         change = number(message, Math.min(valueEnd, message.readerIndex() + LONGEST_NUMBER));
         message.readerIndex(valueEnd);
       } else {
@@ -187,8 +193,6 @@ final class Watcher implements Replies {
 
   @Override
   public void end(int status, String reason) {
-    if (!stopped) {
-      startLater();
-    }
+    link.retry(this::start);
   }
 }

@@ -25,9 +25,6 @@ final class WatcherGroup implements Watcher.Observer {
      * @param lastNs when the last watcher had it
      */
     void seenByAll(int change, long firstNs, long lastNs);
-
-    /** Takes the number in a deleted key, once from each watcher. */
-    default void deleted(int number) {}
   }
 
   private final EventLoop loop;
@@ -44,7 +41,6 @@ final class WatcherGroup implements Watcher.Observer {
 
   private final AtomicLong events = new AtomicLong();
   private int acceptedWatchers;
-  private long deletions;
 
   /**
    * Creates a group that does not watch yet.
@@ -65,7 +61,7 @@ final class WatcherGroup implements Watcher.Observer {
       links.add(new Link(connector, loop, endpoints, i));
     }
     for (int i = 0; i < watcherCount; i++) {
-      watchers.add(new Watcher(loop, links.get(i % connections), prefix, this));
+      watchers.add(new Watcher(links.get(i % connections), prefix, this));
     }
   }
 
@@ -82,11 +78,6 @@ final class WatcherGroup implements Watcher.Observer {
   /** Returns the events that all watchers together have received so far; for any thread. */
   long events() {
     return events.get();
-  }
-
-  /** Returns how many keys have vanished, as far as any watcher has seen it. */
-  long deletedKeys() {
-    return (deletions + watchers.size() - 1) / watchers.size();
   }
 
   /**
@@ -109,11 +100,7 @@ final class WatcherGroup implements Watcher.Observer {
 
   /** Ends all watchers and closes their connections. */
   void close() {
-    loop.execute(
-        () -> {
-          watchers.forEach(Watcher::stop);
-          links.forEach(Link::close);
-        });
+    loop.execute(() -> links.forEach(Link::close));
   }
 
   @Override
@@ -139,11 +126,5 @@ final class WatcherGroup implements Watcher.Observer {
     if (views[change] == watchers.size()) {
       observer.seenByAll(change, firstsNs[change], System.nanoTime());
     }
-  }
-
-  @Override
-  public void deleted(int number) {
-    deletions++;
-    observer.deleted(number);
   }
 }

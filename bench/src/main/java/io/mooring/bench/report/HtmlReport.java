@@ -108,6 +108,14 @@ public final class HtmlReport {
     if (!section.warmUp().isEmpty()) {
       curves(index, section);
     }
+    for (int i = 0; i < section.timelines().size(); i++) {
+      Metric timeline = section.timelines().get(i);
+      out.append("<div class=\"card\">");
+      element("h3", "", timeline.title() + " over time");
+      element("p", "soft", sentence(timeline.explanation()));
+      chart(timeline.targets(), "data-section=\"%d\" data-timeline=\"%d\"".formatted(index, i));
+      out.append("</div>\n");
+    }
     if (!section.details().isEmpty()) {
       out.append("<div class=\"card wide\">");
       element("h3", "", "In detail");

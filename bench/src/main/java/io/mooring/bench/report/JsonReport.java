@@ -55,14 +55,15 @@ public final class JsonReport {
     return new JsonObject()
         .put("name", section.name())
         .put("description", section.description())
-        .put("metrics", metrics(section.metrics()))
-        .put("details", metrics(section.details()))
+        .put("metrics", metrics(section.metrics(), "rounds"))
+        .put("details", metrics(section.details(), "rounds"))
         .put("warmUp", curves)
+        .put("timelines", metrics(section.timelines(), "steps"))
         .put("stepMs", section.stepMs())
         .put("warnings", new JsonArray(section.warnings()));
   }
 
-  private static JsonArray metrics(List<Metric> metrics) {
+  private static JsonArray metrics(List<Metric> metrics, String valuesAre) {
     JsonArray all = new JsonArray();
     for (Metric metric : metrics) {
       JsonObject rounds = new JsonObject();
@@ -72,7 +73,7 @@ public final class JsonReport {
               .put("title", metric.title())
               .put("unit", metric.unit().name())
               .put("moreIsBetter", metric.moreIsBetter())
-              .put("rounds", rounds));
+              .put(valuesAre, rounds));
     }
     return all;
   }

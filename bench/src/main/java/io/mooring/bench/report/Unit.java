@@ -10,6 +10,8 @@ public enum Unit {
   MICROSECONDS,
   /** Memory or disk space, in bytes. */
   BYTES,
+  /** A share, in hundredths. */
+  PERCENT,
   /** A plain number. */
   COUNT;
 
@@ -17,6 +19,7 @@ public enum Unit {
   public String format(double value) {
     return switch (this) {
       case PER_SECOND -> number(value) + "/s";
+      case PERCENT -> number(value) + " %";
       case COUNT -> number(value);
       case MICROSECONDS ->
           value < 1_000

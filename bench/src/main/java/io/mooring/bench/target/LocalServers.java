@@ -188,13 +188,18 @@ public final class LocalServers implements Target {
   /** Ends all members, deletes their data, and starts them as a new cluster. */
   public synchronized void startEmpty() throws IOException {
     checkOpen();
-    for (int i = 0; i < members.size(); i++) {
-      kill(i);
-    }
+    killAll();
     deleteAll(directory);
     Files.createDirectory(directory);
     for (int i = 0; i < members.size(); i++) {
       startMember(i);
+    }
+  }
+
+  /** Ends all members at once. */
+  public void killAll() {
+    for (int i = 0; i < members.size(); i++) {
+      kill(i);
     }
   }
 

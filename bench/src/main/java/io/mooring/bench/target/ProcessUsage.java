@@ -1,12 +1,13 @@
 package io.mooring.bench.target;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * What processes have used so far, read from {@code /proc}.
@@ -44,19 +45,32 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
 
   /** Returns the CPU time of the compilers of those processes that are JVMs. */
   public static long compilerMs(List<Long> pids) {
-    long sum = 0;
-    for (long pid : pids) {
-      try (DirectoryStream<Path> threads =
-          Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
-        for (Path thread : threads) {
-          String stat = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);
-          sum += stat.contains(" CompilerThre)") ? cpuMs(stat) : 0;
-        }
-      } catch (IOException | DirectoryIteratorException ended) {
-        // What has ended does not compile.
+    return pids.stream()
+        .flatMap(pid -> threads(pid).values().stream())
+        .mapToLong(OfThread::compilerMs)
+        .sum();
+  }
+
+  /** What one thread has used so far; its CPU time only if it is a compiler. */
+  record OfThread(long compilerMs, long wakeUps) {}
+
+  /** Reads the threads of a process, by their ids. */
+  static Map<Long, OfThread> threads(long pid) {
+    Map<Long, OfThread> all = new HashMap<>();
+    String[] ids = new File("/proc/" + pid + "/task").list();
+    for (String id : ids == null ? new String[0] : ids) {
+      Path thread = Path.of("/proc/" + pid + "/task", id);
+      try {
+        List<String> status = lines(thread.resolve("status"));
+        boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith("CompilerThre"));
+        long compilerMs = compiles ? cpuMs(Files.readString(thread.resolve("stat"))) : 0;
+        all.put(
+            Long.valueOf(id), new OfThread(compilerMs, number(status, "voluntary_ctxt_switches:")));
+      } catch (IOException ended) {
+        // What has ended uses nothing.
       }
     }
-    return sum;
+    return all;
   }
 
   private static long cpuMs(String stat) {

@@ -11,6 +11,7 @@ function colour(name) {
 const UNITS = {
   PER_SECOND: [1000, "", "k", "M"],
   COUNT: [1000, "", "k", "M"],
+  PERCENT: [1, " %"],
   MICROSECONDS: [1000, " µs", " ms", " s"],
   BYTES: [1024, " B", " KiB", " MiB", " GiB"],
 };
@@ -26,12 +27,14 @@ function median(values) {
   return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
 }
 
-function warmUpCurves(section) {
-  const curves = Object.values(section.warmUp);
+// One of the timelines of a section, or its warm-up.
+function timeCurves(section, timeline) {
+  const { steps, unit } = timeline ? section.timelines[timeline] : { steps: section.warmUp, unit: "PER_SECOND" };
+  const curves = Object.values(steps);
   const points = Math.max(...curves.map((curve) => curve.length));
   const x = Array.from({ length: points }, (_, i) => ((i + 1) * section.stepMs) / 1000);
   const lines = curves.map((curve) => x.map((_, i) => curve[i] ?? null));
-  return { x, lines, unit: "PER_SECOND", marked: false, xAxis: { values: (_, ticks) => ticks.map((tick) => tick + " s") } };
+  return { x, lines, unit, marked: false, xAxis: { values: (_, ticks) => ticks.map((tick) => tick + " s") } };
 }
 
 // The steps stand at equal distances, whatever their values.
@@ -44,8 +47,8 @@ function growthCurves(growth, title) {
 }
 
 function draw(box) {
-  const { section, growth, metric } = box.dataset;
-  const { x, lines, unit, marked, xAxis } = growth ? growthCurves(data.growth[growth], metric) : warmUpCurves(data.sections[section]);
+  const { section, timeline, growth, metric } = box.dataset;
+  const { x, lines, unit, marked, xAxis } = growth ? growthCurves(data.growth[growth], metric) : timeCurves(data.sections[section], timeline);
   const axis = { stroke: colour("--soft"), grid: { stroke: colour("--line"), width: 1 }, ticks: { show: false }, font: "12px system-ui, sans-serif" };
   const dots = box.previousElementSibling.querySelectorAll(".dot");
   const series = lines.map((_, i) => ({

@@ -48,6 +48,39 @@ class ConnectionTest {
     }
   }
 
+  @Test
+  void pingsAfterDataUnlessAPingIsUnderWay() {
+    Connection connection = new Connection(new Endpoint("localhost", 1, false), null, () -> {});
+    EmbeddedChannel channel = new EmbeddedChannel(connection);
+    connection.pingAfterData();
+    channel.releaseOutbound();
+    ByteBuf reply = Unpooled.buffer();
+    data(reply, 1, 0, messages("a"));
+    ByteBuf ack = Unpooled.buffer().writeMedium(8).writeByte(Http2FrameTypes.PING);
+    ack.writeByte(Http2Flags.ACK).writeInt(0).writeLong(0);
+
+    assertThat(answerTo(channel, reply))
+        .containsExactly(Http2FrameTypes.WINDOW_UPDATE, Http2FrameTypes.PING);
+    assertThat(answerTo(channel, reply)).isEmpty();
+    assertThat(answerTo(channel, ack)).isEmpty();
+    assertThat(answerTo(channel, reply)).contains(Http2FrameTypes.PING);
+    channel.finishAndReleaseAll();
+  }
+
+  private static List<Byte> answerTo(EmbeddedChannel channel, ByteBuf frame) {
+    channel.writeInbound(frame.copy());
+    List<Byte> types = new ArrayList<>();
+    for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
+      while (out.isReadable()) {
+        int length = out.readMedium();
+        types.add(out.readByte());
+        out.skipBytes(5 + length);
+      }
+      out.release();
+    }
+    return types;
+  }
+
   private Replies recorder(String call) {
     return new Replies() {
       @Override

@@ -130,6 +130,37 @@ class BenchIT {
   }
 
   @Test
+  void quietClientsLoseNothingThroughFaultsAndOtherLoadsFollow() throws IOException {
+    try (ServerProcess bench =
+        bench(
+            "quiet-faults",
+            "size",
+            "--instances=100",
+            "--clients=10",
+            "--watchers=40",
+            "--rate=10",
+            "--keys=100",
+            "--idle=1",
+            "--seconds=4")) {
+      bench.awaitOutput("quiet-faults 1 of 1, memory");
+      bench.awaitOutput("Report: ");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("CPU time, late +[1-9]")
+          .containsPattern("Wake-ups, early +[1-9]")
+          .containsPattern("Memory, late +[1-9]")
+          .containsPattern("Registration, warm members +[1-9]")
+          .containsPattern("Missed events +0\n")
+          .containsPattern("Vanished instances +0\n")
+          .doesNotContain("failed");
+    }
+    assertThat(Files.readString(pages.resolve("a.html")))
+        .contains("CPU time of follower 2 over time", "data-timeline=\"0\"");
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
   void measuresTheCatalogue() {
     try (ServerProcess bench =
         bench(

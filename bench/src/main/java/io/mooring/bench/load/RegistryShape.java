@@ -1,0 +1,76 @@
+package io.mooring.bench.load;
+
+import java.util.Locale;
+
+/**
+ * The size of a simulated {@link Registry}, and the habits of its clients. Instances take turns at
+ * the services and at the clients, and watchers at the services.
+ *
+ * @param prefixFormat of the keys of a service, with a place for its number
+ * @param valueBytes 0 for values that hold only the number of their change
+ * @param watchConnections on which each watcher has a stream of its own; 0 if the watchers belong
+ *     to the clients, and those of one client share a stream
+ * @param callsAtOnce of the registration
+ */
+public record RegistryShape(
+    int instances,
+    int services,
+    int watchers,
+    int clients,
+    Style style,
+    int ttlSeconds,
+    String prefixFormat,
+    int valueBytes,
+    int watchConnections,
+    int callsAtOnce) {
+
+  private static final int MAX_RENEWALS_PER_SECOND = 200_000;
+  private static final int WATCHERS_PER_SERVICE = 10;
+
+  /** How clients connect and renew. */
+  public enum Style {
+    /**
+     * As etcd's Go client: calls take turns at connections to all members. Every 500 ms, one stream
+     * carries the renewals of the leases whose last answer is a third of the TTL old.
+     */
+    GO,
+    /** As Mooring's Java client: one connection, and a timer and a call for each renewal. */
+    JAVA,
+    /** One connection carries all renewals, at an even rate and in batches. */
+    BATCHED,
+    /** Nothing is renewed. */
+    UNRENEWED
+  }
+
+  /**
+   * Returns one service behind ten connections. The TTL is longer for very many instances, which
+   * limits the renewals a second.
+   */
+  public static RegistryShape oneService(int instances, int watchers) {
+    int ttlSeconds = Math.max(10, instances * Renewals.PER_TTL / MAX_RENEWALS_PER_SECOND);
+    return new RegistryShape(
+        instances, 1, watchers, 1, Style.BATCHED, ttlSeconds, "bench-registry/", 0, 8, 100);
+  }
+
+  /**
+   * Returns up to 100 services, each with a connection for its watchers, and a client for each
+   * member. The leases outlast a measurement.
+   */
+  public static RegistryShape manyServices(int instances, int watchers, int members) {
+    int services = Math.min(100, Math.min(instances, watchers));
+    String prefix = "bench-service-%d/";
+    return new RegistryShape(
+        instances, services, watchers, members, Style.UNRENEWED, 600, prefix, 0, services, 100);
+  }
+
+  /** Returns clients that each have a few instances and watchers, below the catalogue's prefix. */
+  public static RegistryShape quiet(int instances, int watchers, int clients, Style style) {
+    int services = Math.min(instances, Math.max(1, watchers / WATCHERS_PER_SERVICE));
+    return new RegistryShape(
+        instances, services, watchers, clients, style, 15, "/services/s%05d/", 200, 0, 64);
+  }
+
+  String prefix(int service) {
+    return String.format(Locale.ROOT, prefixFormat, service);
+  }
+}

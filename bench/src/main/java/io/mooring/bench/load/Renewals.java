@@ -1,0 +1,235 @@
+package io.mooring.bench.load;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.mooring.bench.client.Connection;
+import io.mooring.bench.client.Replies;
+import io.mooring.bench.load.RegistryShape.Style;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the leases of a {@link Registry} alive in one of the {@link Style}s, on its event loop. */
+final class Renewals {
+
+  static final int PER_TTL = 3;
+
+  private static final String PATH = "/etcdserverpb.Lease/LeaseKeepAlive";
+  private static final long GO_TICK_NS = MILLISECONDS.toNanos(500);
+  private static final long JAVA_RESEND_NS = SECONDS.toNanos(2);
+  private static final int BATCH_MS = 50;
+  private static final int BATCHED_PER_STREAM = 50_000;
+
+  private final EventLoop loop;
+  private final Style style;
+  private final long ttlNs;
+  private final IntConsumer lost;
+  private final List<Stream> streams = new ArrayList<>();
+  private final ByteBuf request = Unpooled.buffer();
+  private final LongAdder answered = new LongAdder();
+  private final SplittableRandom phases = new SplittableRandom(1);
+  private final long createdNs = System.nanoTime();
+
+  /** Leases that an earlier registry has left to lapse have other ids. */
+  private final long firstLease = new SplittableRandom().nextLong(1, 1L << 62);
+
+  // By instance.
+  private final long[] leases;
+  private final long[] sentNs;
+  private final @Nullable Future<?>[] timers;
+  private final BitSet kept = new BitSet();
+  private final BitSet spread = new BitSet();
+
+  private long batched;
+  private boolean stopped;
+
+  /**
+   * Creates renewals for instances that have no leases yet.
+   *
+   * @param links at which the instances take turns
+   * @param lost takes an instance whose renewal was answered with the end of its lease
+   */
+  Renewals(EventLoop loop, RegistryShape shape, List<Link> links, IntConsumer lost) {
+    this.loop = loop;
+    this.style = shape.style();
+    this.ttlNs = SECONDS.toNanos(shape.ttlSeconds());
+    this.lost = lost;
+    leases = new long[shape.instances()];
+    sentNs = new long[leases.length];
+    timers = new Future<?>[leases.length];
+    int count =
+        style == Style.BATCHED ? (leases.length - 1) / BATCHED_PER_STREAM + 1 : links.size();
+    for (int i = 0; i < count; i++) {
+      streams.add(new Stream(links.get(i % links.size()), phases.nextLong(GO_TICK_NS)));
+    }
+  }
+
+  /** Returns how many renewals have succeeded so far. Any thread. */
+  long answered() {
+    return answered.sum();
+  }
+
+  long lease(int instance) {
+    return leases[instance];
+  }
+
+  /** Returns when the lease of an instance ends without a further renewal. */
+  long deadlineNs(int instance) {
+    return sentNs[instance] + ttlNs;
+  }
+
+  /** Chooses the id of an instance's next lease. The remainder of an id names its instance. */
+  long nextLease(int instance) {
+    leases[instance] += leases[instance] == 0 ? firstLease + instance : leases.length;
+    return leases[instance];
+  }
+
+  /** Renews a lease that has just been granted. */
+  void keep(int instance) {
+    kept.set(instance);
+    long nowNs = System.nanoTime();
+    sentNs[instance] = nowNs;
+    if (style == Style.GO || style == Style.JAVA) {
+      renewAt(instance, style == Style.GO ? nowNs : nowNs + periodNs(instance));
+    }
+  }
+
+  /** Leaves the lease of an instance to lapse. */
+  void drop(int instance) {
+    kept.clear(instance);
+    cancelTimer(instance);
+  }
+
+  void start() {
+    if (style == Style.BATCHED) {
+      sendBatch();
+    }
+  }
+
+  void stop() {
+    stopped = true;
+    for (int instance = 0; instance < leases.length; instance++) {
+      drop(instance);
+    }
+  }
+
+  private void sendBatch() {
+    if (stopped) {
+      return;
+    }
+    Link link = streams.get(0).link;
+    if (link.usable() != null) {
+      long due =
+          (long) ((double) (System.nanoTime() - createdNs) / ttlNs * PER_TTL * leases.length);
+      for (batched = Math.max(batched, due - leases.length); batched < due; batched++) {
+        int instance = (int) (batched % leases.length);
+        if (kept.get(instance)) {
+          stream(instance).send(instance);
+        }
+      }
+      link.flush();
+    }
+    var unused = loop.schedule(this::sendBatch, BATCH_MS, MILLISECONDS);
+  }
+
+  /**
+   * Returns the time to an instance's next renewal. The first is shorter at random, as if instances
+   * had started at different times: otherwise a faster registration would bunch the renewals.
+   */
+  private long periodNs(int instance) {
+    boolean first = !spread.get(instance);
+    spread.set(instance);
+    return first ? phases.nextLong(ttlNs / PER_TTL) : ttlNs / PER_TTL;
+  }
+
+  /** A Go client's ticks at which nothing is due cost nothing here. */
+  private void renewAt(int instance, long dueNs) {
+    long untilTickNs =
+        style == Style.GO ? Math.floorMod(stream(instance).phaseNs - dueNs, GO_TICK_NS) : 0;
+    cancelTimer(instance);
+    timers[instance] =
+        loop.schedule(() -> renew(instance), dueNs + untilTickNs - System.nanoTime(), NANOSECONDS);
+  }
+
+  private void renew(int instance) {
+    Stream stream = stream(instance);
+    stream.send(instance);
+    loop.execute(stream.link::flush); // after the client's other renewals of this tick
+    // Both clients repeat a renewal that has no answer.
+    renewAt(instance, System.nanoTime() + (style == Style.GO ? 1 : JAVA_RESEND_NS));
+  }
+
+  private void cancelTimer(int instance) {
+    @Nullable Future<?> timer = timers[instance];
+    if (timer != null) {
+      timer.cancel(false);
+    }
+  }
+
+  private Stream stream(int instance) {
+    return streams.get(instance % streams.size());
+  }
+
+  /** A stream that opens when it is needed; for a Java client, anew for each renewal. */
+  private final class Stream implements Replies {
+    final Link link;
+    final long phaseNs;
+    private Connection.@Nullable Call open;
+
+    Stream(Link link, long phaseNs) {
+      this.link = link;
+      this.phaseNs = phaseNs;
+    }
+
+    void send(int instance) {
+      Connection.@Nullable Call call = open;
+      if (call == null) {
+        @Nullable Connection connection = link.usable();
+        if (connection == null) {
+          return;
+        }
+        call = connection.open(PATH, this);
+        open = style == Style.JAVA ? null : call;
+      }
+      Protobuf.writeNumber(request.clear(), LeaseKeepAliveRequest.ID_FIELD_NUMBER, lease(instance));
+      call.send(request, style == Style.JAVA);
+      sentNs[instance] = System.nanoTime();
+    }
+
+    @Override
+    public void message(ByteBuf message) {
+      long id = Protobuf.number(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
+      int instance = Math.floorMod(id - firstLease, leases.length);
+      if (!kept.get(instance) || lease(instance) != id) {
+        return;
+      }
+      if (Protobuf.number(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) <= 0) {
+        drop(instance);
+        lost.accept(instance);
+        return;
+      }
+      answered.increment();
+      if (style != Style.BATCHED) {
+        long fromNs = style == Style.GO ? System.nanoTime() : sentNs[instance];
+        renewAt(instance, fromNs + periodNs(instance));
+      }
+    }
+
+    @Override
+    public void end(int status, String reason) {
+      open = null;
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.mooring.bench.target;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Tells what some processes use from one reading to the next, also when threads come and go. */
+public final class UsageMeter {
+
+  private Map<Long, Long> cpuMs = Map.of();
+  private Map<Long, ProcessUsage.OfThread> threads = Map.of();
+  private long readNs;
+
+  /**
+   * The use between two readings.
+   *
+   * @param cpuMs of each process
+   * @param compilerMs the part of all processes' time that the compilers of JVMs took
+   * @param wakeUps how often a thread has gone to sleep of its own accord
+   * @param privateKib as in {@link ProcessUsage}, at the second reading
+   */
+  public record Reading(
+      double seconds, List<Long> cpuMs, long compilerMs, long wakeUps, long privateKib) {}
+
+  /** Takes the first reading. */
+  public UsageMeter(List<Long> pids) {
+    read(pids);
+  }
+
+  /** Returns the use since the last reading; of a process that is new, since its start. */
+  public Reading read(List<Long> pids) {
+    Map<Long, Long> cpuNowMs = new HashMap<>();
+    Map<Long, ProcessUsage.OfThread> threadsNow = new HashMap<>();
+    List<Long> usedMs = new ArrayList<>();
+    long privateKib = 0;
+    for (long pid : pids) {
+      ProcessUsage usage = ProcessUsage.of(List.of(pid));
+      cpuNowMs.put(pid, usage.cpuMs());
+      usedMs.add(Math.max(0, usage.cpuMs() - cpuMs.getOrDefault(pid, 0L)));
+      privateKib += usage.privateKib();
+      threadsNow.putAll(ProcessUsage.threads(pid));
+    }
+    long compilerMs = 0;
+    long wakeUps = 0;
+    for (Map.Entry<Long, ProcessUsage.OfThread> thread : threadsNow.entrySet()) {
+      var before = threads.getOrDefault(thread.getKey(), new ProcessUsage.OfThread(0, 0));
+      compilerMs += thread.getValue().compilerMs() - before.compilerMs();
+      wakeUps += thread.getValue().wakeUps() - before.wakeUps();
+    }
+    long nowNs = System.nanoTime();
+    Reading reading = new Reading((nowNs - readNs) / 1e9, usedMs, compilerMs, wakeUps, privateKib);
+    cpuMs = cpuNowMs;
+    threads = threadsNow;
+    readNs = nowNs;
+    return reading;
+  }
+}
