@@ -42,6 +42,9 @@ final class ExpiryHold {
 
   private boolean holding;
 
+  /** The size of the group when the hold began. Abandoned leases pile up afterwards. */
+  private long heldSize;
+
   /** When the loss was last above the limit. */
   private long exceededNs;
 
@@ -121,6 +124,7 @@ final class ExpiryHold {
             && nowNs - exceededNs < ExpiryGuard.MAX_HOLD_NS;
     if (!holding && exceeded) {
       holding = true;
+      heldSize = healthy + runningOut;
       LOG.warn(
           "{} of {} {} are not renewed in time: their expiry is held for up to {} times their TTL",
           runningOut,
@@ -139,6 +143,7 @@ final class ExpiryHold {
   }
 
   private long limit() {
-    return Math.max(minLoss, (healthy + runningOut) * percent / 100);
+    long size = healthy + runningOut;
+    return Math.max(minLoss, (holding ? Math.min(size, heldSize) : size) * percent / 100);
   }
 }

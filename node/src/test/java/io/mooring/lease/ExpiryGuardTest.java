@@ -274,9 +274,9 @@ class ExpiryGuardTest {
   void aSteadyWorkloadNeitherHidesAnOutageNorProlongsItsHold() {
     start("5");
     runJobs(0, 120, NONE);
-    runJobs(120, 200, id -> true);
+    runJobs(120, 320, id -> true);
     assertThat(world.expired).noneMatch(id -> id <= LEASES);
-    runJobs(320, 200, id -> true);
+    runJobs(440, 80, id -> true);
     assertThat(leases().meter().held()).isZero();
     assertThat(world.expired).contains(1L).containsAll(jobsOf(519 - 101).boxed().toList());
   }
