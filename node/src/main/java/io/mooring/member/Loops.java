@@ -9,6 +9,7 @@ import io.mooring.lease.LeaseVerticle;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ConnectionAcceptor;
 import io.mooring.net.tls.HandshakeLimit;
+import io.mooring.net.vertx.VerticleLoops;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.snapshot.SnapshotService;
@@ -114,8 +115,7 @@ public final class Loops {
         Vertx.builder()
             .with(
                 VertxLoop.options()
-                    // Peers, Raft, leases, clients. The caller shares the thread of the last
-                    // client.
+                    // Peers and the caller, Raft, leases, clients.
                     .setEventLoopPoolSize(clientLoops + 3)
                     .setWorkerPoolSize(2)
                     .setInternalBlockingPoolSize(2)
@@ -184,7 +184,7 @@ public final class Loops {
    * @return undeploys the verticle, and waits until it has stopped
    */
   Runnable deploy(Deployable verticle, String name) {
-    String id = Futures.await(vertx.deployVerticle(verticle), "starting " + name);
+    String id = Futures.await(VerticleLoops.deploy(vertx, verticle), "starting " + name);
     return () -> Futures.await(vertx.undeploy(id), "stopping " + name);
   }
 

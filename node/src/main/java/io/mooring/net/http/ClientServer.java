@@ -1,7 +1,7 @@
 package io.mooring.net.http;
 
 import io.mooring.eventloop.VertxLoop;
-import io.vertx.core.DeploymentOptions;
+import io.mooring.net.vertx.VerticleLoops;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class ClientServer {
     for (int i = 0; i < loopCount; i++) {
       ClientVerticle verticle = new ClientVerticle(listeners, connections, handlersOf);
       verticles.add(verticle);
-      deployed.add(vertx.deployVerticle(verticle, new DeploymentOptions()));
+      deployed.add(VerticleLoops.deploy(vertx, verticle));
     }
     return Future.join(deployed)
         .map(

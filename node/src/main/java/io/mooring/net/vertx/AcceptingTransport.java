@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transport of Vert.x that adds a handler to the listening channel of each server before it
- * binds. Only a transport gets at a connection before Vert.x reads from it.
+ * binds. Only a transport gets at a connection before Vert.x reads from it. Its event loops are
+ * {@link VerticleLoops}.
  */
 public final class AcceptingTransport implements io.vertx.core.transport.Transport, Transport {
 
@@ -47,6 +48,11 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   public void configure(TcpConfig config, boolean domain, ServerBootstrap bootstrap) {
     implementation.configure(config, domain, bootstrap);
     bootstrap.handler(acceptor);
+  }
+
+  @Override
+  public EventLoopGroup eventLoopGroup(int type, int threads, ThreadFactory factory, int ratio) {
+    return new VerticleLoops(threads, factory, ioHandlerFactory());
   }
 
   // All other methods delegate.
@@ -99,11 +105,6 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   @Override
   public IoHandlerFactory ioHandlerFactory() {
     return implementation.ioHandlerFactory();
-  }
-
-  @Override
-  public EventLoopGroup eventLoopGroup(int type, int threads, ThreadFactory factory, int ratio) {
-    return implementation.eventLoopGroup(type, threads, factory, ratio);
   }
 
   @Override
