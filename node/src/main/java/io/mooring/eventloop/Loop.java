@@ -19,6 +19,16 @@ public interface Loop {
    */
   Timer timer(long delayNs, Runnable task);
 
+  /**
+   * Runs a task when the clock reaches the next multiple of a period. Such timers share one wake-up
+   * of the loop, which costs more than a small task.
+   *
+   * @param periodNs positive
+   */
+  default Timer alignedTimer(long periodNs, Runnable task) {
+    return timer(periodNs - Math.floorMod(nowNs(), periodNs), task);
+  }
+
   /** Creates a promise whose future calls its listeners on this loop, in their order. */
   <T> Promise<T> promise();
 

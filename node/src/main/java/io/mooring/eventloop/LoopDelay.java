@@ -24,8 +24,8 @@ public final class LoopDelay {
   }
 
   private void scheduleNext() {
-    long dueNs = loop.nowNs() + PERIOD_NS;
-    loop.timer(
+    long dueNs = (Math.floorDiv(loop.nowNs(), PERIOD_NS) + 1) * PERIOD_NS;
+    loop.alignedTimer(
         PERIOD_NS,
         () -> {
           delayNs.record(Math.max(0, loop.nowNs() - dueNs));

@@ -1,26 +1,26 @@
 package io.mooring.eventloop;
 
-/** Runs a task on a loop repeatedly, with a pause after each run, until it is stopped. */
+/** Runs a task on a loop once in each period, until it is stopped. */
 public final class Periodic {
 
   private final Loop loop;
-  private final long pauseNs;
+  private final long periodNs;
   private final Runnable task;
   private boolean stopped;
 
   /**
    * Creates a stopped instance; {@link #start} starts it.
    *
-   * @param pauseNs time between the end of a run and the next one; positive
+   * @param periodNs see {@link Loop#alignedTimer}
    * @param task task for the loop; must not throw
    */
-  public Periodic(Loop loop, long pauseNs, Runnable task) {
+  public Periodic(Loop loop, long periodNs, Runnable task) {
     this.loop = loop;
-    this.pauseNs = pauseNs;
+    this.periodNs = periodNs;
     this.task = task;
   }
 
-  /** Runs the task for the first time, without a pause. Any thread; to be called once. */
+  /** Runs the task for the first time at once. Any thread; to be called once. */
   public void start() {
     loop.execute(this::run);
   }
@@ -33,7 +33,7 @@ public final class Periodic {
   private void run() {
     if (!stopped) {
       task.run();
-      loop.timer(pauseNs, this::run);
+      loop.alignedTimer(periodNs, this::run);
     }
   }
 }

@@ -3,17 +3,18 @@ package io.mooring.eventloop;
 import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** A loop that runs its tasks on a Vert.x event-loop context. */
 public final class VertxLoop implements Loop {
 
+  private static final long SHORTEST_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
   private final VertxContext context;
-  private final Vertx vertx;
   private final Consumer<Runnable> run;
 
   /**
@@ -45,7 +46,6 @@ public final class VertxLoop implements Loop {
 
   private VertxLoop(Context context, Consumer<Runnable> run) {
     this.context = new VertxContext(context);
-    this.vertx = context.owner();
     this.run = run;
   }
 
@@ -75,26 +75,9 @@ public final class VertxLoop implements Loop {
 
   @Override
   public Timer timer(long delayNs, Runnable task) {
-    long delayMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(delayNs + 999_999));
-    boolean[] canceled = new boolean[1];
-    long[] id = {-1};
-    Runnable arm =
-        () -> {
-          if (!canceled[0]) {
-            id[0] = context.setTimer(delayMs, ignored -> run.accept(task));
-          }
-        };
-    if (isCurrent()) {
-      arm.run();
-    } else {
-      context.execute(arm);
-    }
-    return () -> {
-      canceled[0] = true;
-      if (id[0] >= 0) {
-        vertx.cancelTimer(id[0]);
-      }
-    };
+    Future<?> scheduled =
+        context.schedule(Math.max(SHORTEST_DELAY_NS, delayNs), () -> run.accept(task));
+    return () -> scheduled.cancel(false);
   }
 
   @Override

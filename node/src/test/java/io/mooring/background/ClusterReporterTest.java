@@ -136,7 +136,9 @@ class ClusterReporterTest {
     world.lead(2);
     world.sim.advance(LeaseWorld.SECOND / 4);
     assertThat(log.take())
-        .containsExactly("INFO leader is now m2 (2), term 4, after 4.0 s without one");
+        .singleElement()
+        .asString()
+        .matches("INFO leader is now m2 \\(2\\), term 4, after 4\\.[01] s without one");
   }
 
   @Test

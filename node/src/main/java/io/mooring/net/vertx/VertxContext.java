@@ -9,6 +9,8 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /** What an event-loop context can do beyond its public interface. Any thread. */
 public final class VertxContext {
@@ -60,14 +62,12 @@ public final class VertxContext {
     return context.promise();
   }
 
-  /** Runs a task on the thread of this context; at once, if that is the caller's. */
-  public void execute(Runnable task) {
-    context.execute(task);
-  }
-
-  /** Like {@link Vertx#setTimer}, but the handler runs on this context, not on the caller's. */
-  public long setTimer(long delayMs, Handler<Long> handler) {
-    return context.setTimer(delayMs, handler);
+  /**
+   * Runs a task on this context after a delay. The timers of Vert.x count in milliseconds, so two
+   * that are meant for the same moment would wake the thread twice.
+   */
+  public Future<?> schedule(long delayNs, Runnable task) {
+    return eventLoop().schedule(() -> context.dispatch(task), delayNs, TimeUnit.NANOSECONDS);
   }
 
   /**

@@ -39,7 +39,7 @@ public final class LeaderWatchdog {
   }
 
   private void checkLater() {
-    context.loop().timer(intervalNs, this::check);
+    context.loop().alignedTimer(intervalNs, this::check);
   }
 
   private void check() {
