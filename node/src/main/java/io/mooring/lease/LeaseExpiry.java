@@ -80,6 +80,12 @@ public final class LeaseExpiry implements LeaseSink {
   /** Set when {@link #deltas} was full; the next tick loads the leases again. */
   private final AtomicBoolean deltasLost = new AtomicBoolean();
 
+  /**
+   * Whether the lessor needs the changes of leases. Set before it loads a view, which is published
+   * before its changes are offered, so it misses none.
+   */
+  private volatile boolean leading;
+
   private final ReplyBatch replies = new ReplyBatch();
   private final LeaseMeter meter = new LeaseMeter();
   private final Lessor lessor;
@@ -153,7 +159,7 @@ public final class LeaseExpiry implements LeaseSink {
 
   @Override
   public void offer(LeaseDelta delta, View view) {
-    if (!deltas.offer(delta)) {
+    if (leading && !deltas.offer(delta)) {
       deltasLost.set(true);
     }
   }
@@ -318,7 +324,7 @@ public final class LeaseExpiry implements LeaseSink {
     revocationWaiters.sweep(nowNs, consensus.status().term(), consensus.view().leases());
     failStrandedRequests(nowNs);
     replies.flush();
-    loop.timer(timing.tickNs(), this::tick);
+    loop.alignedTimer(timing.tickNs(), this::tick);
   }
 
   private void expireDue() {
@@ -355,12 +361,14 @@ public final class LeaseExpiry implements LeaseSink {
     }
     if (leadingTerm != 0) {
       deltasLost.set(false);
+      leading = true;
       lessor.promote(leadingTerm);
       proveIfRequestsWait();
     }
   }
 
   private void demote(WireError reason) {
+    leading = false;
     lessor.demote();
     revocationWaiters.failAll(reason);
   }
@@ -452,7 +460,10 @@ public final class LeaseExpiry implements LeaseSink {
       return;
     }
     lessor.proven(requestedNs);
-    lessor.processDue();
+    // Otherwise the next tick does it, and ends in one proposal the leases that many proofs would.
+    if (lessor.awaitsProof()) {
+      lessor.processDue();
+    }
     proofEnded();
   }
 

@@ -28,6 +28,7 @@ import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import io.mooring.service.leader.LeaseClient;
+import io.mooring.service.leader.RenewalStream;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -201,6 +202,7 @@ public final class LeaseService {
 
     private final CallContext context;
     private final ReplyStream replies;
+    private final RenewalStream renewals;
     private final ArrayDeque<Renewal> waiting = new ArrayDeque<>();
     private boolean paused;
     private boolean halfClosed;
@@ -208,6 +210,7 @@ public final class LeaseService {
     KeepAliveStream(CallContext context, ReplyStream replies) {
       this.context = context;
       this.replies = replies;
+      this.renewals = new RenewalStream(client, context);
       replies.onDrain(this::pauseOrResume);
       LeaderWatchdog.begin(context, replies, consensus, client.electionTimeoutNs());
     }
@@ -218,11 +221,12 @@ public final class LeaseService {
       waiting.add(renewal);
       access
           .local(context, () -> Access.writingKeysOf(request.getID()))
-          .compose(view -> client.renew(request.getID()))
+          .compose(view -> renewals.renew(request.getID()))
           .onSuccess(
               ttlSeconds -> {
                 renewal.ttlSeconds = ttlSeconds;
                 renewal.answered = true;
+                renewals.answered();
                 sendAnswered();
               })
           .onFailure(replies::fail);

@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,9 @@ public final class KeptLease {
   private static final int MARGIN_DIVISOR = 50;
 
   private static final int MAX_UNHEARD_STATES = 16;
+
+  /** A member delays a renewal in the background by up to 100 ms, which must not look overdue. */
+  private static final long BACKGROUND_PATIENCE_NS = 1_000_000_000;
 
   private final LeaseKeeper keeper;
   private final Transport transport;
@@ -193,7 +197,10 @@ public final class KeptLease {
   }
 
   private void renew(long sentNs) {
-    var call = LeaseKeeper.renewal(id).until(lossNs()).resendAfter(patienceNs);
+    var rpc =
+        patienceNs < BACKGROUND_PATIENCE_NS ? Rpc.LEASE_KEEP_ALIVE : Rpc.BACKGROUND_KEEP_ALIVE;
+    var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
+    var call = Call.of(rpc, request).until(lossNs()).resendAfter(patienceNs);
     call.maxBackoffNs = patienceNs / 2;
     renewal = call;
     var unused =

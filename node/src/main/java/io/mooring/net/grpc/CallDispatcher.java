@@ -76,7 +76,9 @@ public final class CallDispatcher {
     stats.clientCall(metadata.clientVersion(), method.kind() == GrpcMethod.Kind.UNARY);
     long deadlineNs =
         metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
-    CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
+    CallContext context =
+        new CallContext(
+            loop, deadlineNs, credentials, metadata.requireLeader(), metadata.background());
     return create(route, transport, context, refusal(metadata));
   }
 

@@ -12,10 +12,22 @@ public sealed class CallContext {
   private final long deadlineNs;
   private final Credentials credentials;
   private final boolean requireLeader;
+  private final boolean background;
   private volatile boolean abandoned;
 
   /** Creates the context of a call that has just arrived. */
   public CallContext(Loop loop, long deadlineNs, Credentials credentials, boolean requireLeader) {
+    this(loop, deadlineNs, credentials, requireLeader, false);
+  }
+
+  /** Creates the context of a call that may be {@link #isBackground in the background}. */
+  public CallContext(
+      Loop loop,
+      long deadlineNs,
+      Credentials credentials,
+      boolean requireLeader,
+      boolean background) {
+    this.background = background;
     this.loop = loop;
     this.deadlineNs = deadlineNs;
     this.credentials = credentials;
@@ -47,6 +59,11 @@ public sealed class CallContext {
    */
   public final boolean requireLeader() {
     return requireLeader;
+  }
+
+  /** Whether the client has said that nobody waits for this call. */
+  public final boolean isBackground() {
+    return background;
   }
 
   /**

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * therefore travel as one message. While a message to another member is under way, the next one
  * waits for its answer, so a leader gets few messages however many renewals there are.
  *
+ * <p>Most renewals come from timers, and nobody waits for their answers. One that travels alone
+ * wakes about ten threads on three members. So these {@link #renewInBackground wait for others}.
+ *
  * <p>One for each client loop, and confined to it.
  */
 public final class LeaseClient {
@@ -29,12 +32,23 @@ public final class LeaseClient {
   /** The longest that renewals wait for an earlier message, whose leader may have died. */
   private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
+  /** The longest that renewals in the background wait for others. */
+  private static final long BACKGROUND_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** They also wait no longer than this part of an election timeout, on which the TTLs depend. */
+  private static final int BACKGROUND_TIMEOUT_PART = 10;
+
   private final Loop loop;
   private final LeaderRouter leaderRouter;
   private final LeaseExpiry local;
   private LongArrayList renewals = new LongArrayList();
   private List<Promise<Long>> renewing = new ArrayList<>();
   private int messagesInFlight;
+
+  /** Whether a caller waits for one of the {@link #renewals}. */
+  private boolean urgent;
+
+  /** Sends the {@link #renewals}; null if there are none, or they leave in this turn. */
   private Loop.@Nullable Timer gathering;
 
   /** Creates the client of a loop; {@code local} has the deadlines of this member. */
@@ -50,27 +64,56 @@ public final class LeaseClient {
    * @return its TTL in seconds; 0 when the lease does not exist or has expired
    */
   public Future<Long> renew(long leaseId) {
+    Future<Long> renewed = add(leaseId);
+    if (!urgent && !renewals.isEmpty()) {
+      urgent = true;
+      stopGathering();
+      if (messagesInFlight > 0 && !isLeader()) {
+        gathering = loop.timer(GATHER_NS, this::sendRenewals);
+      } else {
+        loop.execute(this::sendRenewals);
+      }
+    }
+    return renewed;
+  }
+
+  /** Renews a lease like {@link #renew}, up to {@link #backgroundNs} later. */
+  Future<Long> renewInBackground(long leaseId) {
+    Future<Long> renewed = add(leaseId);
+    if (renewals.size() == 1) {
+      gathering = loop.alignedTimer(backgroundNs(), this::sendRenewals);
+    }
+    return renewed;
+  }
+
+  /** Returns the longest time for which a renewal in the background waits for others. */
+  long backgroundNs() {
+    return Math.min(BACKGROUND_NS, electionTimeoutNs() / BACKGROUND_TIMEOUT_PART);
+  }
+
+  private Future<Long> add(long leaseId) {
     Promise<Long> promise = loop.promise();
     renewals.add(leaseId);
     renewing.add(promise);
-    if (renewals.size() == 1 && messagesInFlight > 0 && !isLeader()) {
-      gathering = loop.timer(GATHER_NS, this::sendRenewals);
-    } else if (renewals.size() == 1) {
-      loop.execute(this::sendRenewals);
-    } else if (renewals.size() == MAX_RENEWALS) {
+    if (renewals.size() == MAX_RENEWALS) {
       sendRenewals();
     }
     return promise.future();
+  }
+
+  private void stopGathering() {
+    if (gathering != null) {
+      gathering.cancel();
+      gathering = null;
+    }
   }
 
   private void sendRenewals() {
     if (renewals.isEmpty()) {
       return;
     }
-    if (gathering != null) {
-      gathering.cancel();
-      gathering = null;
-    }
+    stopGathering();
+    urgent = false;
     messagesInFlight++;
     long term = leaderRouter.term();
     long[] ids = renewals.toLongArray();
@@ -86,7 +129,7 @@ public final class LeaseClient {
         .onComplete(
             done -> {
               messagesInFlight--;
-              if (gathering != null) {
+              if (urgent && gathering != null) {
                 sendRenewals();
               }
               for (int i = 0; i < ids.length; i++) {

@@ -11,8 +11,13 @@ import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseWorld;
 import io.mooring.machine.auth.Caller;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
 import io.vertx.core.Future;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,7 +35,8 @@ class LeaseClientTest {
       world.member(LeaseWorld.timing());
     }
     LeaseWorld.Member asked = world.members.get(askedId - 1);
-    LeaderRouter router = new LeaderRouter(asked, new Members(world), askedId, SECOND);
+    LeaderRouter router =
+        new LeaderRouter(asked, new Members(world, new ArrayList<>()), askedId, SECOND);
     LeaseClient client = new LeaseClient(world.client, router, asked.expiry);
     world.extraProposalNs = 2 * SECOND;
     world.lead(1);
@@ -46,9 +52,85 @@ class LeaseClientTest {
     assertThat(world.expired).isEmpty();
   }
 
-  private record Members(LeaseWorld world) implements LeaderClient {
+  @Test
+  void renewalsFromTimersTravelTogether(@TempDir Path directory) {
+    Follower follower = new Follower(directory);
+    List<RenewalStream> streams = new ArrayList<>();
+    for (int id = 1; id <= 10; id++) {
+      streams.add(follower.stream(id % 2 == 0));
+      streams.get(id - 1).answered();
+    }
+    follower.world.sim.advance(500 * MS);
+
+    List<Future<Long>> renewed = new ArrayList<>();
+    for (int id = 1; id <= 10; id++) {
+      renewed.add(streams.get(id - 1).renew(id));
+      follower.world.sim.advance(5 * MS);
+    }
+    follower.world.sim.advance(200 * MS);
+
+    assertThat(renewed).extracting(Future::result).containsOnly(60L);
+    assertThat(follower.messages).as("one period may end in between").hasSizeBetween(1, 2);
+  }
+
+  @Test
+  void aClientThatWaitsForItsAnswersIsNotDelayed(@TempDir Path directory) {
+    Follower follower = new Follower(directory);
+    RenewalStream open = follower.stream(false);
+    for (int id = 1; id <= 10; id++) {
+      Future<Long> renewed = (id % 2 == 0 ? open : follower.stream(false)).renew(id);
+      follower.world.sim.advance(MS);
+      assertThat(follower.messages).hasSize(id);
+      follower.world.sim.runUntil(renewed::isComplete, 100_000);
+      if (id % 2 == 0) {
+        open.answered();
+      }
+    }
+  }
+
+  @Test
+  void anUrgentRenewalTakesTheWaitingOnesAlong(@TempDir Path directory) {
+    Follower follower = new Follower(directory);
+    Future<Long> waiting = follower.stream(true).renew(1);
+    Future<Long> urgent = follower.stream(false).renew(2);
+    follower.world.sim.advance(MS);
+    assertThat(follower.messages).containsExactly(2);
+
+    follower.world.sim.advance(SECOND);
+    assertThat(follower.messages).containsExactly(2);
+    assertThat(List.of(waiting.result(), urgent.result())).containsOnly(60L);
+  }
+
+  /** The client loop of a member that does not lead, in a cluster with ten leases. */
+  private static final class Follower {
+    final LeaseWorld world;
+    final List<Integer> messages = new ArrayList<>();
+    private final LeaseClient client;
+
+    Follower(Path directory) {
+      world = new LeaseWorld(1, directory);
+      world.grantAll(10, 60);
+      world.member(LeaseWorld.timing());
+      LeaseWorld.Member asked = world.member(LeaseWorld.timing());
+      world.lead(1);
+      world.sim.advance(SECOND);
+      LeaderRouter router = new LeaderRouter(asked, new Members(world, messages), asked.id, SECOND);
+      client = new LeaseClient(world.client, router, asked.expiry);
+    }
+
+    RenewalStream stream(boolean background) {
+      return new RenewalStream(
+          client,
+          new CallContext(
+              world.client, CallContext.NO_DEADLINE, Credentials.NONE, false, background));
+    }
+  }
+
+  /** Notes the number of renewals in each message. */
+  private record Members(LeaseWorld world, List<Integer> messages) implements LeaderClient {
     @Override
     public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
+      messages.add(ids.length);
       return world.members.get((int) leaderId - 1).expiry.renew(loop, ids);
     }
 
