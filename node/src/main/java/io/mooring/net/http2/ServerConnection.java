@@ -105,6 +105,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   private final Runnable sendTask = this::send;
   private final ReceiveWindow receiveWindow;
   private final DeliveryCheck delivery;
+  private final BandwidthProbe probe = new BandwidthProbe();
   private final Map<Integer, ServerStream> streams = new HashMap<>();
 
   /** Streams with frames to send, in the order of their turns. */
@@ -376,8 +377,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
     @Override
     public void onPingRead(ChannelHandlerContext unused, long data) throws Http2Exception {
-      // As in etcd, even the ping that ends the connection is acknowledged.
-      controlFrame().ping(data, true);
+      // As in etcd, even a ping that ends the connection is acknowledged.
+      if (!probe.holds(data)) {
+        controlFrame().ping(data, true);
+      }
       guard.ping(!streams.isEmpty(), respondedSincePing);
       respondedSincePing = false;
     }
@@ -454,6 +457,9 @@ public final class ServerConnection extends ByteToMessageDecoder {
   ByteBuf dataFrame(int id, int length, boolean last) {
     respondedSincePing = true;
     sendWindow -= length;
+    if (probe.releasedBy(length)) {
+      frames.ping(BandwidthProbe.PAYLOAD, true);
+    }
     return frames.data(id, length, last);
   }
 

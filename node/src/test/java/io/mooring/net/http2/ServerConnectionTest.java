@@ -77,6 +77,23 @@ class ServerConnectionTest {
     assertThat(received()).hasSize(2 * MAX_STREAMS);
   }
 
+  @Test
+  void aBandwidthProbeIsAcknowledgedOnlyAfterEnoughData() {
+    byte[] probe = {2, 4, 16, 16, 9, 14, 7, 7};
+    send(PING, 0, 0, probe);
+    open(END_STREAM).respond(new byte[100]);
+    assertThat(received(PING)).isEmpty();
+
+    send(PING, 0, 0, new byte[8]);
+    assertThat(only(PING).payload()).as("a keepalive ping").isEqualTo(new byte[8]);
+
+    open(END_STREAM).respond(new byte[2 * BandwidthProbe.DUE_BYTES]);
+    assertThat(received(PING)).singleElement().extracting(Frame::payload).isEqualTo(probe);
+
+    send(PING, 0, 0, probe);
+    assertThat(only(PING).payload()).as("on a busy connection").isEqualTo(probe);
+  }
+
   static LongStream seeds() {
     return LongStream.range(0, 50);
   }
