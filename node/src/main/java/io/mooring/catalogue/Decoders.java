@@ -169,10 +169,14 @@ final class Decoders {
   }
 
   static JsonObject object(String value) throws MalformedException {
+    String problem = "the value is not a JSON object";
+    if (!value.stripTrailing().endsWith("}")) {
+      throw new MalformedException(problem); // the parser's own exception costs much more
+    }
     try {
       return new JsonObject(value);
     } catch (DecodeException e) {
-      throw new MalformedException("the value is not a JSON object");
+      throw new MalformedException(problem);
     }
   }
 

@@ -25,8 +25,10 @@ final class KeyNames {
       throw new MalformedException("the key is not UTF-8");
     }
     String path = new String(key, UTF_8).substring(source.prefix().length());
-    if (path.chars().anyMatch(Character::isISOControl)) {
-      throw new MalformedException("the key has a control character");
+    for (int i = 0; i < path.length(); i++) {
+      if (Character.isISOControl(path.charAt(i))) {
+        throw new MalformedException("the key has a control character");
+      }
     }
     return switch (source.layout()) {
       case MOORING -> source.equals(Source.CONTROL) ? directory(path) : firstOfTwo(path);

@@ -21,8 +21,14 @@ final class SegmentPreparer {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentPreparer.class);
   private static final int SLICE_BYTES = 1 << 20;
 
-  /** Shared by the logs of a process; each slice is a duplicate. */
-  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(SLICE_BYTES).asReadOnlyBuffer();
+  /**
+   * The size of one write. Linux caches a file in folios as large as its writes, and visits the
+   * whole folio for each later write and sync of a few bytes in it.
+   */
+  private static final int WRITE_BYTES = 64 << 10;
+
+  /** Shared by the logs of a process; each write takes a duplicate. */
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(WRITE_BYTES).asReadOnlyBuffer();
 
   /** Pause after which a failed deletion is repeated, and a preparation that found no space. */
   static final long RETRY_NS = 5_000_000_000L;
@@ -139,12 +145,12 @@ final class SegmentPreparer {
       return;
     }
     try {
-      ByteBuffer slice =
-          ZEROS.duplicate().clear().limit((int) Math.min(SLICE_BYTES, segmentBytes - from));
-      int bytes = slice.remaining();
-      FileStore.writeFully(file, slice, from);
+      long next = Math.min(from + SLICE_BYTES, segmentBytes);
+      for (long at = from; at < next; at += WRITE_BYTES) {
+        int bytes = (int) Math.min(WRITE_BYTES, next - at);
+        FileStore.writeFully(file, ZEROS.duplicate().clear().limit(bytes), at);
+      }
       file.sync();
-      long next = from + bytes;
       if (next < segmentBytes) {
         background.execute(() -> fill(name, file, next));
       } else {

@@ -133,6 +133,9 @@ public final class WatchHub implements EventSink {
     if (streamCount.get() == 0) {
       return true; // a later stream starts at a later view
     }
+    if (batch.view().revision() == batch.fromRevision() && batch.revisions().isEmpty()) {
+      return true; // such as the grant of a lease: not worth a wake-up
+    }
     long bytes = sizeBytes(batch);
     long queued = queuedBytes.addAndGet(bytes);
     // An idle hub accepts even a batch above the limit; otherwise it could never be delivered.
