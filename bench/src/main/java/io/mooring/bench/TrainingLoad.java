@@ -8,6 +8,8 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.load.LoadOrder;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.RegistryShape.Style;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -20,8 +22,9 @@ public final class TrainingLoad {
   private static final int CLIENTS = 300;
   private static final int FILLED_KEYS = 60_000;
   private static final int WATCHERS = 50;
-  private static final int INSTANCES = 3_000;
-  private static final int CHANGES_PER_SECOND = 200;
+  private static final int INSTANCES = 1_000;
+  private static final int TTL_SECONDS = 3;
+  private static final int CHANGES_PER_SECOND = 100;
   private static final KeySpace SPACE = KeySpace.of(5_000, 256, CLIENTS);
   private static final String CALLS =
       "put=50,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
@@ -42,7 +45,8 @@ public final class TrainingLoad {
     List<Endpoint> members = Arrays.stream(arguments).skip(1).map(Endpoint::parse).toList();
     try (Connector connector = new Connector(1, Connector.Credentials.NONE);
         Load load = Load.connect(connector, members, SPACE, CLIENTS, 1)) {
-      runRegistry(connector, members);
+      runRegistry(connector, members, Style.GO);
+      runRegistry(connector, members, Style.JAVA);
       fill(connector, members);
       load.prepare(1);
       try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
@@ -63,12 +67,17 @@ public final class TrainingLoad {
     }
   }
 
-  /** What a registry does in its first seconds, on leader and followers: grant, put, watch. */
-  private static void runRegistry(Connector connector, List<Endpoint> members) {
-    Registry registry = new Registry(connector, members, INSTANCES, WATCHERS);
+  /**
+   * A registry of quiet clients. It comes first, since the JVM notes the branches of a method only
+   * until it is busy, and calls that come alone take other branches than those in a crowd.
+   */
+  private static void runRegistry(Connector connector, List<Endpoint> members, Style style) {
+    RegistryShape shape =
+        RegistryShape.quiet(INSTANCES, 4 * WATCHERS, WATCHERS, style).withTtl(TTL_SECONDS);
+    Registry registry = new Registry(connector, members, shape);
     registry.register().join();
     registry.watch().join();
-    registry.change(CHANGES_PER_SECOND, 1).join();
+    registry.reregister(CHANGES_PER_SECOND, TTL_SECONDS + 1).join();
     registry.finish().join();
   }
 }

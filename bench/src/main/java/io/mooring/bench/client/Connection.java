@@ -20,8 +20,13 @@ import org.jspecify.annotations.Nullable;
  * system calls. Requests that exceed the server's flow control window wait in the order of their
  * arrival.
  */
+@SuppressWarnings({
+  "FutureReturnValueIgnored",
+  "ReferenceEquality"
+}) // Netty's futures; calls are unique
 public final class Connection extends ByteToMessageDecoder {
 
+  private static final long GO_PING = 0x02041010_090e0707L;
   private static final int DATA = 0;
   private static final int HEADERS = 1;
   private static final int RST_STREAM = 3;
@@ -154,6 +159,11 @@ public final class Connection extends ByteToMessageDecoder {
    */
   public void pingAfterData() {
     pingsAfterData = true;
+  }
+
+  /** Gives renewals the lowest priority, as Mooring's Java client does. Before the first call. */
+  public void renewInBackground() {
+    headers.renewsInBackground = true;
   }
 
   /** Opens a call without sending a message yet. */
@@ -450,7 +460,7 @@ public final class Connection extends ByteToMessageDecoder {
     if (ping) {
       pinging = true;
       frame(Long.BYTES, PING, 0, 0);
-      out.writeLong(0);
+      out.writeLong(GO_PING);
     }
     @Nullable Call call = calls.get(stream);
     if (call == null) {

@@ -40,6 +40,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Opens connections, and makes single calls for threads that may wait. */
+@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
 public final class Connector implements AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MS = 5_000;

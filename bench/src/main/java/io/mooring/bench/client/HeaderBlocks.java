@@ -49,6 +49,9 @@ final class HeaderBlocks {
   private int tableBytes;
   private int nextForgotten;
 
+  /** See {@link Connection#renewInBackground}. */
+  boolean renewsInBackground;
+
   /** Appends the header block of a call. All but the path must be the same for every call. */
   void write(ByteBuf out, String path, String authority, boolean tls, @Nullable String token) {
     byte @Nullable [] ready = blocks.get(path);
@@ -74,6 +77,12 @@ final class HeaderBlocks {
     field(out, ":authority", authority);
     field(out, "content-type", "application/grpc");
     field(out, "te", "trailers");
+    if (path.endsWith("/LeaseKeepAlive")) {
+      field(out, "hasleader", "true"); // as the clients for Go and Java
+      if (renewsInBackground) {
+        field(out, "priority", "u=7");
+      }
+    }
     if (token != null) {
       field(out, "token", token);
     }

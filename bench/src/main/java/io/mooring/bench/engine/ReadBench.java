@@ -138,7 +138,7 @@ public class ReadBench {
   public int changes() {
     int bytes = 0;
     try (Snapshot snapshot = fixture.engine().snapshot()) {
-      long from = 2 + fixture.nextInt((int) snapshot.state().revision() - LISTED);
+      long from = 2L + fixture.nextInt((int) snapshot.state().revision() - LISTED);
       try (ChangeCursor cursor = snapshot.changes(from, from + LISTED - 1)) {
         while (cursor.next()) {
           ByteBuffer payload = cursor.payload();

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The state of the writer belongs to its event loop; the public methods may wait, and belong to
  * one thread.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
 public final class FanOut implements AutoCloseable {
 
   /** Changes under way under full load. */

@@ -4,6 +4,7 @@ import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.Replies;
+import io.mooring.bench.load.RegistryShape.Style;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ final class Link {
   private final Connector connector;
   private final EventLoop loop;
   private final List<Endpoint> endpoints;
-  private final boolean likeGo;
+  private final Style style;
   private final List<Slot> slots = new ArrayList<>();
   private int turn;
   private boolean closed;
@@ -43,7 +44,8 @@ final class Link {
       if (opening != null) {
         return opening;
       }
-      Endpoint next = endpoints.get(Math.floorMod(likeGo ? server : server++, endpoints.size()));
+      Endpoint next =
+          endpoints.get(Math.floorMod(style == Style.GO ? server : server++, endpoints.size()));
       CompletableFuture<Connection> result = new CompletableFuture<>();
       opening = result;
       var unused =
@@ -59,8 +61,10 @@ final class Link {
                     }
                     if (closed) {
                       opened.close();
-                    } else if (likeGo) {
+                    } else if (style == Style.GO) {
                       opened.pingAfterData();
+                    } else if (style == Style.JAVA) {
+                      opened.renewInBackground();
                     }
                     result.complete(opened);
                   },
@@ -86,16 +90,16 @@ final class Link {
    * @param number chooses the first server, so that many links spread evenly over all
    */
   Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number) {
-    this(connector, loop, endpoints, number, false);
+    this(connector, loop, endpoints, number, Style.BATCHED);
   }
 
-  /** Creates a link that may be like a Go client's, whose calls take turns at all servers. */
-  Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number, boolean likeGo) {
+  /** Creates a link like that of a client library. */
+  Link(Connector connector, EventLoop loop, List<Endpoint> endpoints, int number, Style style) {
     this.connector = connector;
     this.loop = loop;
     this.endpoints = endpoints;
-    this.likeGo = likeGo;
-    for (int i = 0; i < (likeGo ? endpoints.size() : 1); i++) {
+    this.style = style;
+    for (int i = 0; i < (style == Style.GO ? endpoints.size() : 1); i++) {
       slots.add(new Slot(number + i));
     }
   }
@@ -176,7 +180,10 @@ final class Link {
       opening = CompletableFuture.completedFuture(null);
     }
     var unused =
-        opening.handle((open, cause) -> loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS));
+        opening.whenComplete(
+            (open, cause) -> {
+              var unusedTimer = loop.schedule(attempt, RETRY_MS, TimeUnit.MILLISECONDS);
+            });
   }
 
   /** Returns why the last call failed that did; empty if all have succeeded. */

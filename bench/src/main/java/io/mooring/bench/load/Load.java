@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The simulated clients of one target. Its methods may wait, and belong to one thread. Between two
  * phases the clients rest, and so does the target.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
 public final class Load implements AutoCloseable {
 
   private static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
  * generator reaches against it is the most that any measurement can show. The generator also gets
  * warm here, so that the first seconds of a real server are not its own.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
 final class NullServer implements AutoCloseable {
 
   private static final int PREFACE_BYTES = 24;

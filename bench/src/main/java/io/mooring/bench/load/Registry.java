@@ -87,7 +87,7 @@ public final class Registry implements AutoCloseable {
     unseenDeletes = new int[shape.instances()];
     IntFunction<Link> newLink =
         number -> {
-          Link link = new Link(connector, loop, members, number, shape.style() == Style.GO);
+          Link link = new Link(connector, loop, members, number, shape.style());
           allLinks.add(link);
           return link;
         };

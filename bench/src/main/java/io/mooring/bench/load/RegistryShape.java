@@ -70,6 +70,21 @@ public record RegistryShape(
         instances, services, watchers, clients, style, 15, "/services/s%05d/", 200, 0, 64);
   }
 
+  /** Returns this shape with other leases. */
+  public RegistryShape withTtl(int seconds) {
+    return new RegistryShape(
+        instances,
+        services,
+        watchers,
+        clients,
+        style,
+        seconds,
+        prefixFormat,
+        valueBytes,
+        watchConnections,
+        callsAtOnce);
+  }
+
   String prefix(int service) {
     return String.format(Locale.ROOT, prefixFormat, service);
   }

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * that stops for a second thus shows a second of bad latencies, as its users would see it, and not
  * one slow request for each client.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
 final class Worker {
 
   private static final long LONGEST_WAIT_NS = TimeUnit.SECONDS.toNanos(10);

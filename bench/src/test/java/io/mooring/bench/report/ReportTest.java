@@ -107,7 +107,7 @@ class ReportTest {
     JsonObject json = new JsonObject(JsonReport.of(report()));
     JsonObject metric =
         json.getJsonArray("sections").getJsonObject(0).getJsonArray("metrics").getJsonObject(0);
-    assertThat(metric.getJsonObject("rounds").getJsonArray("lmdb").getList())
+    assertThat(metric.getJsonObject("rounds").getJsonArray("lmdb"))
         .containsExactly(61_180.0, 60_000.0, 64_000.0);
   }
 
