@@ -718,6 +718,10 @@
                   <include>io.mooring.client.vertx</include>
                   <include>io.mooring.testkit</include>
                 </includes>
+                <!-- An anonymous class of the release may implement an internal type that is gone. -->
+                <ignoreMissingClassesByRegularExpressions>
+                  <ignoreMissingClassesByRegularExpression>io\.mooring\..*</ignoreMissingClassesByRegularExpression>
+                </ignoreMissingClassesByRegularExpressions>
                 <includeExclusively>true</includeExclusively>
                 <onlyModified>true</onlyModified>
                 <skipPomModules>true</skipPomModules>
