@@ -4,6 +4,7 @@ import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
 import java.time.Duration;
 
 /** A Vert.x service that answers with its name. Start as many as you like. */
@@ -24,9 +25,10 @@ public final class Greeter {
     // A closed client leaves the registry at once; a killed one when its session expires.
     Runtime.getRuntime().addShutdownHook(new Thread(mooring::close));
 
+    // Over HTTP/2, the client of JDK 17 may wait forever for a server that was killed.
     HttpServer server =
         Vertx.vertx()
-            .createHttpServer()
+            .createHttpServer(new HttpServerOptions().setHttp2ClearTextEnabled(false))
             .requestHandler(request -> request.response().end("Hello from " + name + "\n"))
             .listen(0, "127.0.0.1")
             .await();

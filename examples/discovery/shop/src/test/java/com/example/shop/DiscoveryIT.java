@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -135,8 +136,12 @@ class DiscoveryIT {
   }
 
   private static String get(URI url) {
-    try (InputStream body = url.toURL().openStream()) {
-      return new String(body.readAllBytes(), StandardCharsets.UTF_8).strip();
+    try {
+      URLConnection connection = url.toURL().openConnection();
+      connection.setReadTimeout(60_000);
+      try (InputStream body = connection.getInputStream()) {
+        return new String(body.readAllBytes(), StandardCharsets.UTF_8).strip();
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
