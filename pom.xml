@@ -129,7 +129,7 @@
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
     <!-- The short form of the faults. -->
-    <fault.volume>-Dimages=30 -Daway.writes=2000</fault.volume>
+    <fault.volume>-Dimages=20 -Daway.writes=2000</fault.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>

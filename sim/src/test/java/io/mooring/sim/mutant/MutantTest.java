@@ -18,7 +18,7 @@ class MutantTest {
   /** Every bug must be found with so many seeds, whichever seed is the first. */
   private static final int MOST_SEEDS = 500;
 
-  private static final int SHARES = 8;
+  private static final int SHARES = 16;
 
   @TempDir Path directory;
 

@@ -149,7 +149,6 @@ class NetworkFaultsIT {
 
   @Test
   @Covers("F23")
-  @Tag("long")
   void membersChangeWhileLeadersAreKilledAndCutOff() {
     int first = start(3);
     int learner = cluster.announceLearner(first, program(3));

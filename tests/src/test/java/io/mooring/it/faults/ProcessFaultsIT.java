@@ -443,7 +443,6 @@ class ProcessFaultsIT {
 
   @Test
   @Covers({"F27", "J8"})
-  @Tag("long")
   void aThreadThatFailsEndsTheMember() throws Exception {
     throwIn(LMDB, "log.SegmentLog.append");
     throwIn(MEMORY, "machine.Machine.apply");
@@ -495,7 +494,6 @@ class ProcessFaultsIT {
 
   @Test
   @Covers("F28")
-  @Tag("long")
   void aMemberStopsUnderLoadWhileItSendsABackup() {
     writeMebibytes(MEMORY, 24); // more than the buffers of a connection take
     for (int round = 0; round <= MEMBERS; round++) {

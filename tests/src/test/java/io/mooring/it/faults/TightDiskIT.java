@@ -63,7 +63,6 @@ class TightDiskIT {
   @ParameterizedTest
   @CsvSource({"lmdb, inline", "lmdb, separate", "rocksdb, inline", "rocksdb, separate", "memory,"})
   @Covers({"S20", "F13"})
-  @Tag("long")
   void theAdviceOfARefusedDeleteEndsTheAlarm(String engine, String layout) throws Exception {
     String[] flags =
         layout == null ? new String[0] : new String[] {"--engine-option=value-layout=" + layout};
@@ -102,6 +101,7 @@ class TightDiskIT {
 
   @Test
   @Covers({"R24", "F13"})
+  @Tag("long")
   void aMemberWithoutSpaceForASnapshotStaysBehindAndStopsNoWrites() throws Exception {
     Program roomy = Program.mooring("memory", "--max-held-log-bytes=0");
     List<Program> programs = List.of(roomy, roomy, onSmallDisk(2, "lmdb"));
