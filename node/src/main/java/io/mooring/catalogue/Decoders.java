@@ -170,8 +170,10 @@ final class Decoders {
 
   static JsonObject object(String value) throws MalformedException {
     String problem = "the value is not a JSON object";
-    if (!value.stripTrailing().endsWith("}")) {
-      throw new MalformedException(problem); // the parser's own exception costs much more
+    // The parser's own exception costs much more. It allows comments.
+    String text = value.stripLeading();
+    if (!text.startsWith("{") && !text.startsWith("/")) {
+      throw new MalformedException(problem);
     }
     try {
       return new JsonObject(value);
