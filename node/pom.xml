@@ -249,6 +249,11 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <excludes>
+                <exclude>io/mooring/simulated/**</exclude>
+              </excludes>
+            </configuration>
           </execution>
         </executions>
       </plugin>
