@@ -161,6 +161,9 @@
 # heap for the catalogue; 0: 1/8 of the heap
 #catalogue-max-bytes: 0
 
+# networks in which instances may be probed, such as 10.0.0.0/8
+#health-check-networks:
+
 # Logging and metrics
 
 # debug, info, warn, error, dpanic, panic or fatal; changes take effect within seconds

@@ -133,6 +133,30 @@ groups:
           summary: '{{ $labels.job }}: {{ $value | humanize }} leases are not renewed in time'
           description: 'Many clients cannot reach the leader {{ $labels.instance }}. Their leases are kept for up to five times their TTL, and at most five minutes.'
 
+  - name: mooring-registry
+    rules:
+      - alert: MooringServiceUnavailable
+        expr: max by (job, registry_namespace, problem) (mooring_catalogue_problems{job=~".*(mooring|etcd).*", problem!="degraded"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $value }} services in the namespace {{ $labels.registry_namespace }} have no instance that is up ({{ $labels.problem }})'
+          description: 'The console and /catalogue/v1/problems name them, each with its reason.'
+      - alert: MooringServiceDegraded
+        expr: max by (job, registry_namespace) (mooring_catalogue_problems{job=~".*(mooring|etcd).*", problem="degraded"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $value }} services in the namespace {{ $labels.registry_namespace }} have instances that are down'
+          description: 'The console and /catalogue/v1/problems name them, each with its reason.'
+      - alert: MooringProbesSkipped
+        expr: rate(mooring_health_probes_total{job=~".*(mooring|etcd).*", result="skipped"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $labels.instance }} cannot judge some health checks'
+          description: 'Their instances keep their status. The log of the member says why; see --health-check-networks.'
+
   - name: mooring-process
     rules:
       - alert: MooringHeapNearlyFull

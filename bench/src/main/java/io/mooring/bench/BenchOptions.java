@@ -27,6 +27,9 @@ final class BenchOptions {
   /** Watchers of the load {@code registry}, unless others are asked for. */
   static final int REGISTRY_WATCHERS = 200;
 
+  /** The loads of the catalogue, which start members with flags of their own. */
+  private static final List<String> OWN_MEMBERS = List.of("catalogue", ChecksBench.NAME);
+
   /** Instances of the load {@code catalogue}, unless others are asked for. */
   static final int CATALOGUE_INSTANCES = 100_000;
 
@@ -136,10 +139,13 @@ final class BenchOptions {
     if (workloads.contains("failover") && members() < 3) {
       throw new IllegalArgumentException("failover needs a cluster: --members 3");
     }
-    if (workloads.contains("catalogue") && (has("endpoints") || has("against") || members() > 1)) {
-      throw new IllegalArgumentException(
-          "catalogue starts single members of Mooring: leave out --endpoints, --against and"
-              + " --members");
+    for (String own : OWN_MEMBERS) {
+      if (workloads.contains(own) && (has("endpoints") || has("against") || members() > 1)) {
+        throw new IllegalArgumentException(
+            own
+                + " starts its own members of Mooring: leave out --endpoints, --against and"
+                + " --members");
+      }
     }
     if (has("user") && !value("user", "").contains(":")) {
       throw new IllegalArgumentException("--user is written NAME:PASSWORD");
@@ -220,7 +226,8 @@ final class BenchOptions {
   List<String> engines() {
     String all = has("endpoints") ? "" : String.join(",", engines);
     // The catalogue is the same on every engine.
-    boolean one = workloads.equals(List.of("catalogue")) && engines.contains("lmdb");
+    boolean one =
+        !workloads.isEmpty() && OWN_MEMBERS.containsAll(workloads) && engines.contains("lmdb");
     String chosen = value("engines", one ? "lmdb" : all);
     return chosen.isEmpty() ? List.of() : List.of(chosen.toLowerCase(Locale.ROOT).split(",", -1));
   }

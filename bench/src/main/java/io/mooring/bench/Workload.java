@@ -40,6 +40,7 @@ interface Workload {
       case QuietBench.NAME, QuietBench.WITH_FAULTS ->
           new QuietBench(name, options, connector, disk, progress);
       case "catalogue" -> new CatalogueBench(options, connector, progress);
+      case ChecksBench.NAME -> new ChecksBench(options, connector, progress);
       case BenchOptions.REGISTRY_CALLS ->
           new MixBench(
               "Calls of a service registry", Mix.parse(name, space), options, disk, progress);

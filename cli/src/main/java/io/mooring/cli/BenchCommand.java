@@ -33,42 +33,43 @@ import picocli.CommandLine.Spec;
       "Compares storage engines, or any servers that speak etcd's API.",
       "",
       """
-        It runs on this machine, and writes one HTML page with the results. Without a load and \
-        options it compares all engines under the calls of a service registry, in about two \
-        minutes. For example:
-          mooring bench put=1,get=9 --against etcd
-          mooring bench watch registry --members 3
-          mooring bench put get --keys 10000,100000,1000000 --rate 5000
+      It runs on this machine, and writes one HTML page with the results. Without a load and \
+      options it compares all engines under the calls of a service registry, in about two \
+      minutes. For example:
+        mooring bench put=1,get=9 --against etcd
+        mooring bench watch registry --members 3
+        mooring bench put get --keys 10000,100000,1000000 --rate 5000
 
-        A load is an operation, or a mix of operations with their shares, as in put=1,get=9:
-          put         a new value for a random key
-          get         one key, linearizable; get-serializable asks one member only
-          range-N     N neighbouring keys at once; range-N-paged by pages of 500, range-N-streamed
-                      in parts (RangeStream); range-N-counted the first N, with the count of all
-          txn         a counter that many clients change: read, compare and write until it works
-          delete      a new key and its deletion
-          lease       a lease granted and revoked
-          renew       a lease renewed on a stream that stays open; renew-each on a new one
+      A load is an operation, or a mix of operations with their shares, as in put=1,get=9:
+        put         a new value for a random key
+        get         one key, linearizable; get-serializable asks one member only
+        range-N     N neighbouring keys at once; range-N-paged by pages of 500, range-N-streamed
+                    in parts (RangeStream); range-N-counted the first N, with the count of all
+        txn         a counter that many clients change: read, compare and write until it works
+        delete      a new key and its deletion
+        lease       a lease granted and revoked
+        renew       a lease renewed on a stream that stays open; renew-each on a new one
 
-        Other loads:
-          quiet       a registry as it really runs: many clients that each say little, on three new
-                      members; CPU time, wake-ups, memory and latency over time, and when idle.
-                      quiet-faults also kills the leader, and connects all clients again at once
-          watch       many watchers of one prefix that all see every change: events a second,
-                      latency to the first and the last watcher, missed events
-          registry    a day of a service registry: instances with leases, watchers, a release,
-                      and with --members 3 a killed leader; missed events and late expiries
-          register    on new members, the instances of 100 services register beside their watchers
-          catalogue   DNS answers a second, the time from a change to DNS and to the JSON API,
-                      and what the catalogue costs in heap and puts; on lmdb, unless --engines
-          fill        new members take all keys, by transactions of 100 puts
-          catch-up    puts beside a watcher that lags far behind, and without it
-          purge       puts beside a delete of all keys, and beside their compaction
-          cold        puts in the first ten seconds of new processes
-          failover    kill -9 of the leader to the first answered put, and the speed after it
-          restart     kill -9 to the first answered put
-          size        memory and disk for the keys\
-        """
+      Other loads:
+        quiet       a registry as it really runs: many clients that each say little, on three new
+                    members; CPU time, wake-ups, memory and latency over time, and when idle.
+                    quiet-faults also kills the leader, and connects all clients again at once
+        watch       many watchers of one prefix that all see every change: events a second,
+                    latency to the first and the last watcher, missed events
+        registry    a day of a service registry: instances with leases, watchers, a release,
+                    and with --members 3 a killed leader; missed events and late expiries
+        register    on new members, the instances of 100 services register beside their watchers
+        catalogue   DNS answers a second, the time from a change to DNS and to the JSON API,
+                    and what the catalogue costs in heap and puts; on lmdb, unless --engines
+        checks      the CPU time of 10,000 health checks, and the time from a death to DNS
+        fill        new members take all keys, by transactions of 100 puts
+        catch-up    puts beside a watcher that lags far behind, and without it
+        purge       puts beside a delete of all keys, and beside their compaction
+        cold        puts in the first ten seconds of new processes
+        failover    kill -9 of the leader to the first answered put, and the speed after it
+        restart     kill -9 to the first answered put
+        size        memory and disk for the keys\
+      """
     },
     footer =
         "Growth curves: give several values, such as 10,100,1000, to one of --keys, --value-size,"

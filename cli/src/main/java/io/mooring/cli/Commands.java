@@ -9,7 +9,9 @@ import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
 import io.mooring.cli.inspect.AuthCommand;
+import io.mooring.cli.inspect.DeregisterCommand;
 import io.mooring.cli.inspect.HealthCommand;
+import io.mooring.cli.inspect.RegisterCommand;
 import io.mooring.cli.inspect.ServicesCommand;
 import io.mooring.cli.inspect.StatusCommand;
 import io.mooring.cli.keys.DelCommand;
@@ -40,6 +42,8 @@ public final class Commands {
           DelCommand.class,
           WatchCommand.class,
           ServicesCommand.class,
+          RegisterCommand.class,
+          DeregisterCommand.class,
           StatusCommand.class,
           HealthCommand.class,
           DemoCommand.class,

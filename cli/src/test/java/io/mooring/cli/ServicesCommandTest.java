@@ -125,4 +125,29 @@ class ServicesCommandTest {
       assertThat(found).<Object>map(ServiceInstance::port).isEqualTo(api.each("instances", "port"));
     }
   }
+
+  @Test
+  void anInstanceIsRegisteredInANamespaceByAUserWithItsRole() {
+    start("--bcrypt-cost=4");
+    for (String user : List.of("root", "ann")) {
+      api.rpc("auth/user/add", "{'name':'" + user + "','password':'p'}");
+    }
+    api.rpc("auth/user/grant", "{'user':'root','role':'root'}");
+    api.rpc("auth/enable", "{}");
+    for (int again = 0; again < 2; again++) {
+      assertThat(terminal.output("auth namespace test --grant ann --user root:p"))
+          .contains("/namespaces/test/");
+    }
+
+    String register = "register db postgres://10.0.0.7:5432 --ttl 1h --meta zone=eu-1 --user ann:p";
+    assertThat(terminal.output(register + " -n test")).isEqualTo("db 10.0.0.7:5432 is UP\n");
+    assertThatThrownBy(() -> terminal.run(register)).hasMessage("register: permission denied");
+    assertThatThrownBy(() -> terminal.run(register + " -n test --check tcp://10.0.0.7:5432"))
+        .hasMessageContaining("--health-check-networks");
+    assertThat(terminal.output("services -n test --user ann:p"))
+        .containsPattern("db +10.0.0.7:5432 +UP .*eu-1");
+    assertThat(listed("services --user root:p", "name")).isEmpty();
+    assertThat(terminal.run("deregister db 10.0.0.7:5432 -n test --user ann:p")).isZero();
+    assertThat(terminal.run("deregister db 10.0.0.7:5432 -n test --user ann:p")).isEqualTo(3);
+  }
 }

@@ -1,6 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.internal.Endpoint;
+import io.mooring.client.internal.Namespace;
 import io.mooring.client.internal.Settings;
 import java.net.URI;
 import java.time.Duration;
@@ -90,6 +91,18 @@ public final class ClientBuilder {
     return this;
   }
 
+  /**
+   * Sets the namespace in which the {@link Registry} registers and discovers. The default is {@code
+   * default}. Any other one has its keys below {@code /namespaces/NAME/}. The keys of other calls,
+   * and the names of locks, are never changed.
+   *
+   * @param name 1 to 63 small letters, digits and inner hyphens
+   */
+  public ClientBuilder namespace(String name) {
+    settings.namespace = new Namespace(name);
+    return this;
+  }
+
   /** Sets the TTL of {@link MooringClient#session}, rounded up to seconds. The default is 15 s. */
   public ClientBuilder sessionTtl(Duration ttl) {
     settings.sessionTtlSeconds = Settings.seconds("the session TTL", ttl);
@@ -98,7 +111,7 @@ public final class ClientBuilder {
 
   /**
    * Sets where {@link MooringClient#executeOnce} keeps its keys. The default is {@code
-   * /mooring/clients/}.
+   * /mooring/clients/}, in a {@link #namespace} below {@code /namespaces/NAME}.
    */
   public ClientBuilder exactlyOncePrefix(String prefix) {
     settings.slotPrefix = KeyRange.checkKey(Bytes.utf8(prefix));

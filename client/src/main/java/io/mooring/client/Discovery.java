@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -95,7 +95,7 @@ public final class Discovery implements AutoCloseable {
   }
 
   private Watcher watch(@Nullable Steps retries) {
-    String prefix = RegistryKeys.prefix(RegistryKeys.SERVING, name);
+    String prefix = Namespace.prefix(client.namespace().serving(), name);
     return client.watch(Watch.prefix(prefix).withListing(), new Follower(retries));
   }
 
@@ -127,7 +127,7 @@ public final class Discovery implements AutoCloseable {
         String key = event.key().toString();
         byKey.remove(key);
         if (event.type() == WatchEvent.Type.PUT) {
-          RegistryFormat.read(RegistryKeys.SERVING, event.keyValue())
+          RegistryFormat.read(client.namespace().serving(), event.keyValue())
               .ifPresent(instance -> byKey.put(key, instance));
         }
       }

@@ -5,6 +5,7 @@ import io.mooring.api.mvccpb.Event;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.ExactlyOnce;
 import io.mooring.client.internal.LeaseKeeper;
+import io.mooring.client.internal.Namespace;
 import io.mooring.client.internal.Rpc;
 import io.mooring.client.internal.Settings;
 import io.mooring.client.internal.Subscription;
@@ -43,9 +44,11 @@ public final class MooringClient implements AutoCloseable {
   private final ExactlyOnce exactlyOnce;
   private final LatePuts latePuts;
   private final Registry registry;
+  private final Namespace namespace;
   private final AtomicReference<Session> shared = new AtomicReference<>();
 
   MooringClient(Settings settings) {
+    namespace = settings.namespace;
     transport = new Transport(settings);
     watches = new Watches(transport);
     keeper = new LeaseKeeper(transport);
@@ -343,6 +346,10 @@ public final class MooringClient implements AutoCloseable {
   @Override
   public void close() {
     transport.closeAndWait();
+  }
+
+  Namespace namespace() {
+    return namespace;
   }
 
   LatePuts latePuts() {

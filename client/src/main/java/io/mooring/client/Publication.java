@@ -1,13 +1,11 @@
 package io.mooring.client;
 
-import static io.mooring.client.internal.RegistryKeys.CONTROL;
-import static io.mooring.client.internal.RegistryKeys.SERVING;
-import static io.mooring.client.internal.RegistryKeys.STANDBY;
-
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
+import io.mooring.client.internal.Namespace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -79,6 +77,7 @@ final class Publication {
   private final Registrar registrar;
   private final MooringClient client;
   private final Steps steps;
+  private final Namespace keys;
 
   private State state = State.DUE;
   private @Nullable Registration owner;
@@ -100,6 +99,9 @@ final class Publication {
   private ControlValue control = ControlValue.NONE;
   private long controlRevision;
 
+  /** The last own value that a read has shown; the members write the results of checks there. */
+  private String checked = "";
+
   /** While {@link State#SETTLED}, follows the key of whichever process has the id. */
   private Steps.@Nullable Watching holder;
 
@@ -110,6 +112,7 @@ final class Publication {
     this.registrar = registrar;
     this.client = client;
     this.steps = steps;
+    this.keys = client.namespace();
     this.wanted = instance;
     this.fallback = instance;
     this.published = instance;
@@ -137,8 +140,9 @@ final class Publication {
     owner = by;
     seniority = new Seniority();
     fallback = instance;
-    client.latePuts().forget(key(SERVING));
-    client.latePuts().forget(key(STANDBY));
+    checked = "";
+    client.latePuts().forget(key(keys.serving()));
+    client.latePuts().forget(key(keys.standby()));
     update(by, instance, stored);
   }
 
@@ -173,7 +177,7 @@ final class Publication {
     if (!open) {
       stored.completeExceptionally(
           new MooringException(
-              Reason.CLOSED, "the registration of " + key(SERVING) + " is closed"));
+              Reason.CLOSED, "the registration of " + key(keys.serving()) + " is closed"));
     }
     return open;
   }
@@ -205,7 +209,7 @@ final class Publication {
   /** Tells the callers and the log why the instance cannot be written now. It stays wanted. */
   void refused(MooringException error) {
     if (error.reason() != Reason.CLOSED && seniority.isEstablished()) {
-      registrar.warnRefused(key(SERVING), error);
+      registrar.warnRefused(key(keys.serving()), error);
     }
     takeWaiting().forEach(caller -> caller.future().completeExceptionally(error));
   }
@@ -226,10 +230,12 @@ final class Publication {
     Offer offer = offer(wanted, session);
     InstanceValue value = offer.value();
     Txn txn =
-        ifUnchanged(Compare.modRevision(key(CONTROL)).isEqualTo(controlRevision))
-            .then(Put.of(key(value.directory()), value.json()).withLease(session.leaseId()));
+        ifUnchanged(Compare.modRevision(key(keys.control())).isEqualTo(controlRevision))
+            .then(
+                Put.of(key(keys.instances(value.serving())), value.json())
+                    .withLease(session.leaseId()));
     if ((value.serving() ? standby : serving).modRevision() != 0) {
-      txn = txn.then(Delete.key(key(value.otherDirectory())));
+      txn = txn.then(Delete.key(key(keys.instances(!value.serving()))));
     }
     send(txn, offer);
   }
@@ -238,23 +244,24 @@ final class Publication {
   void delete() {
     Txn txn = ifUnchanged();
     if (serving.ours()) {
-      txn = txn.then(Delete.key(key(SERVING)));
+      txn = txn.then(Delete.key(key(keys.serving())));
     }
     if (standby.ours()) {
-      txn = txn.then(Delete.key(key(STANDBY)));
+      txn = txn.then(Delete.key(key(keys.standby())));
     }
     send(txn, null);
   }
 
   private Offer offer(ServiceInstance asked, Session session) {
     InstanceValue own = RegistryFormat.encode(asked, seniority.since());
-    return new Offer(asked, control.applyTo(own), session);
+    InstanceValue judged = CheckResults.apply(CheckResults.carryOver(checked, own));
+    return new Offer(asked, control.applyTo(judged), session);
   }
 
   private Txn ifUnchanged(Compare... more) {
     List<Compare> all = new ArrayList<>(List.of(more));
-    all.add(Compare.modRevision(key(SERVING)).isEqualTo(serving.modRevision()));
-    all.add(Compare.modRevision(key(STANDBY)).isEqualTo(standby.modRevision()));
+    all.add(Compare.modRevision(key(keys.serving())).isEqualTo(serving.modRevision()));
+    all.add(Compare.modRevision(key(keys.standby())).isEqualTo(standby.modRevision()));
     return Txn.when(all.toArray(Compare[]::new));
   }
 
@@ -263,7 +270,11 @@ final class Publication {
     state = State.WRITING;
     List<Caller> callers = takeWaiting();
     Seniority sender = seniority;
-    Reads reads = new Reads(Get.key(key(SERVING)), Get.key(key(STANDBY)), Get.key(key(CONTROL)));
+    Reads reads =
+        new Reads(
+            Get.key(key(keys.serving())),
+            Get.key(key(keys.standby())),
+            Get.key(key(keys.control())));
     Txn txn = write.otherwise(reads.serving(), reads.standby());
     steps.then(
         client.attempt(offer == null ? txn : txn.otherwise(reads.control())),
@@ -321,7 +332,9 @@ final class Publication {
         return false;
       }
     }
-    published = RegistryFormat.decode(value.directory(), key(value.directory()), value.json());
+    published =
+        RegistryFormat.decode(
+            keys.instances(value.serving()), key(keys.instances(value.serving())), value.json());
     fallback = offer.asked();
     for (Caller later : waiting) {
       fallback = later.status() == null ? fallback : with(later.status(), fallback);
@@ -385,14 +398,16 @@ final class Publication {
     state = State.SETTLED;
     if (!hasKey() && seniority.yieldId()) {
       Steps.warn(
-          "a newer process has registered " + key(SERVING) + "; this one waits for it to leave");
+          "a newer process has registered "
+              + key(keys.serving())
+              + "; this one waits for it to leave");
     }
     boolean onStandby = hasKey() ? standby.ours() : outranks(standby);
     long lease = (onStandby ? standby : serving).lease();
     holder =
         steps.watch(
             client,
-            Watch.key(key(onStandby ? STANDBY : SERVING)).fromRevision(revision + 1),
+            Watch.key(key(keys.instances(!onStandby))).fromRevision(revision + 1),
             update -> {
               if (update.events().stream()
                   .anyMatch(
@@ -421,8 +436,8 @@ final class Publication {
     state = State.GONE;
     registrar.remove(this);
     if (latePut != null) {
-      client.latePuts().undo(key(SERVING), latePut);
-      client.latePuts().undo(key(STANDBY), latePut);
+      client.latePuts().undo(key(keys.serving()), latePut);
+      client.latePuts().undo(key(keys.standby()), latePut);
     }
   }
 
@@ -445,6 +460,11 @@ final class Publication {
   }
 
   private Seen see(Optional<KeyValue> found) {
+    if (wanted.healthCheck().isPresent()) {
+      found
+          .filter(key -> registrar.ownsLease(key.lease()))
+          .ifPresent(key -> checked = key.value().toString());
+    }
     return found
         .map(
             key ->
@@ -464,7 +484,7 @@ final class Publication {
     } catch (IllegalArgumentException e) {
       control = ControlValue.NONE;
       if (revision != controlRevision) {
-        Steps.warn("ignoring " + key(CONTROL), e);
+        Steps.warn("ignoring " + key(keys.control()), e);
       }
     }
     controlRevision = revision;

@@ -1,10 +1,8 @@
 package io.mooring.client;
 
-import static io.mooring.client.internal.RegistryKeys.CONTROL;
-
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.internal.LeaseKeeper;
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -279,12 +277,12 @@ final class Registrar {
     }
 
     private Steps.Watching watch() {
-      Watch all = Watch.prefix(RegistryKeys.prefix(CONTROL, name)).withListing();
+      Watch all = Watch.prefix(Namespace.prefix(client.namespace().control(), name)).withListing();
       return steps.watch(client, all, this::changed, this::failed);
     }
 
     private void changed(WatchUpdate update) {
-      int prefixLength = RegistryKeys.prefix(CONTROL, name).length();
+      int prefixLength = Namespace.prefix(client.namespace().control(), name).length();
       for (WatchEvent event : update.events()) {
         String id = event.key().toString().substring(prefixLength);
         Publication publication = publications.get(id);
@@ -304,7 +302,10 @@ final class Registrar {
       MooringException explained =
           new MooringException(
               error.reason(),
-              "cannot watch " + RegistryKeys.prefix(CONTROL, name) + ": " + error.getMessage(),
+              "cannot watch "
+                  + Namespace.prefix(client.namespace().control(), name)
+                  + ": "
+                  + error.getMessage(),
               error);
       List.copyOf(publications.values()).forEach(publication -> publication.refused(explained));
       if (!closed) {

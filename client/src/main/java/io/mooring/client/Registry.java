@@ -1,9 +1,6 @@
 package io.mooring.client;
 
-import static io.mooring.client.internal.RegistryKeys.SERVING;
-import static io.mooring.client.internal.RegistryKeys.STANDBY;
-
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -29,10 +26,17 @@ public final class Registry {
 
   private final MooringClient client;
   private final Registrar registrar;
+  private final Namespace keys;
 
   Registry(MooringClient client, Registrar registrar) {
     this.client = client;
     this.registrar = registrar;
+    this.keys = client.namespace();
+  }
+
+  /** Returns the name of its {@linkplain ClientBuilder#namespace namespace}. */
+  public String namespace() {
+    return keys.name();
   }
 
   /**
@@ -68,14 +72,14 @@ public final class Registry {
 
   /** Reads the sorted names of all services that have an instance, of any status. */
   public CompletableFuture<List<String>> services() {
-    Get serving = Get.prefix(SERVING).keysOnly();
-    Get standby = Get.prefix(STANDBY).keysOnly();
+    Get serving = Get.prefix(keys.serving()).keysOnly();
+    Get standby = Get.prefix(keys.standby()).keysOnly();
     return client.executeAndDecode(
         Txn.of(serving, standby),
         done -> {
           Set<String> names = new TreeSet<>();
-          addNames(SERVING, done.result(serving), names);
-          addNames(STANDBY, done.result(standby), names);
+          addNames(keys.serving(), done.result(serving), names);
+          addNames(keys.standby(), done.result(standby), names);
           return List.copyOf(names);
         });
   }
@@ -85,14 +89,14 @@ public final class Registry {
    * logged and left out.
    */
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
-    Get serving = Get.prefix(RegistryKeys.prefix(SERVING, checkName(name)));
-    Get standby = Get.prefix(RegistryKeys.prefix(STANDBY, name));
+    Get serving = Get.prefix(Namespace.prefix(keys.serving(), checkName(name)));
+    Get standby = Get.prefix(Namespace.prefix(keys.standby(), name));
     return client.executeAndDecode(
         Txn.of(serving, standby),
         done -> {
           List<ServiceInstance> instances = new ArrayList<>();
-          addInstances(SERVING, done.result(serving), instances);
-          addInstances(STANDBY, done.result(standby), instances);
+          addInstances(keys.serving(), done.result(serving), instances);
+          addInstances(keys.standby(), done.result(standby), instances);
           instances.sort(Comparator.comparing(ServiceInstance::id));
           return List.copyOf(instances);
         });

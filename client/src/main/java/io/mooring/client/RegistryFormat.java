@@ -3,12 +3,14 @@ package io.mooring.client;
 import static io.mooring.client.internal.JsonFields.field;
 
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -17,14 +19,14 @@ import java.util.stream.Stream;
 /**
  * The values of the registry, which programs in other languages read and write, too. A value has
  * the fields of Kratos, {@code Addr} for etcd's Go resolver, and {@code since} for {@link
- * Seniority}. {@link RegistryKeys} has the keys.
+ * Seniority}. {@link Namespace} has the keys.
  */
 final class RegistryFormat {
 
   private RegistryFormat() {}
 
   static String key(String directory, ServiceInstance instance) {
-    return RegistryKeys.key(directory, instance.name(), instance.id());
+    return Namespace.key(directory, instance.name(), instance.id());
   }
 
   /**
@@ -45,6 +47,20 @@ final class RegistryFormat {
             .put("endpoints", new JsonArray(instance.urls()))
             .put("Addr", instance.address())
             .put("since", since);
+    // It passes until a member finds otherwise: the instance must not depend on being probed.
+    instance
+        .healthCheck()
+        .ifPresent(
+            url ->
+                json.put(
+                    CheckResults.CHECKS,
+                    JsonArray.of(
+                        new JsonObject()
+                            .put("id", "health")
+                            .put("url", url)
+                            .put("intervalMs", instance.checkIntervalMs())
+                            .put(CheckResults.STATUS, "passing")
+                            .put(CheckResults.REASON, ""))));
     if (instance.status() != Status.UP) {
       json.put("status", instance.status().name());
     }
@@ -106,8 +122,16 @@ final class RegistryFormat {
         }
       }
     }
+    for (JsonObject check : CheckResults.checks(json)) {
+      if (check.getValue("url") instanceof String url
+          && check.getValue("intervalMs") instanceof Number ms
+          && ServiceInstance.isHealthCheck(url, ms.longValue())) {
+        builder.healthCheck(url, Duration.ofMillis(ms.longValue()));
+        break;
+      }
+    }
     return builder
-        .status(directory.equals(RegistryKeys.SERVING) ? Status.UP : standbyStatus(json))
+        .status(directory.endsWith(Namespace.DEFAULT.serving()) ? Status.UP : standbyStatus(json))
         .build();
   }
 

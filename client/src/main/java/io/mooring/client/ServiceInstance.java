@@ -2,6 +2,7 @@ package io.mooring.client;
 
 import io.mooring.client.internal.ControlValue;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -9,6 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,9 @@ public final class ServiceInstance {
   static final String WEIGHT = "weight";
   private static final String ZONE = "zone";
   private static final String DEFAULT_WEIGHT = "100";
+  private static final Pattern PROBE =
+      Pattern.compile(
+          "https?://[^\\s/?#@]++\\S*|tcp://[^\\s/?#@]+:\\d+|grpcs?://[^\\s/?#@]+:\\d+(/\\S*)?");
 
   private final String name;
   private final String id;
@@ -42,6 +48,8 @@ public final class ServiceInstance {
   private final Map<String, String> metadata;
   private final int weight;
   private final Status status;
+  private final @Nullable String healthCheck;
+  private final long checkIntervalMs;
 
   /** Parsed when first asked for: a URI takes several times the heap of its text. */
   private volatile @Nullable List<URI> endpoints;
@@ -54,6 +62,8 @@ public final class ServiceInstance {
     metadata = Collections.unmodifiableMap(new TreeMap<>(builder.metadata));
     weight = Integer.parseInt(metadata.getOrDefault(WEIGHT, DEFAULT_WEIGHT));
     status = builder.status;
+    healthCheck = builder.healthCheck;
+    checkIntervalMs = builder.checkIntervalMs;
   }
 
   /**
@@ -76,6 +86,8 @@ public final class ServiceInstance {
     builder.urls.addAll(urls);
     builder.metadata.putAll(metadata);
     builder.status = status;
+    builder.healthCheck = healthCheck;
+    builder.checkIntervalMs = checkIntervalMs;
     return builder;
   }
 
@@ -157,6 +169,21 @@ public final class ServiceInstance {
     return status;
   }
 
+  /** The URL that the members {@linkplain Builder#healthCheck probe}. */
+  public Optional<String> healthCheck() {
+    return Optional.ofNullable(healthCheck);
+  }
+
+  long checkIntervalMs() {
+    return checkIntervalMs;
+  }
+
+  static boolean isHealthCheck(String url, long intervalMs) {
+    return PROBE.matcher(url).matches()
+        && intervalMs >= 1_000
+        && intervalMs <= Duration.ofDays(1).toMillis();
+  }
+
   /** The main endpoint as {@code host:port}. */
   String address() {
     Authority main = Authority.of(URI.create(urls.get(0)));
@@ -171,12 +198,14 @@ public final class ServiceInstance {
         && version.equals(that.version)
         && urls.equals(that.urls)
         && metadata.equals(that.metadata)
-        && status == that.status;
+        && status == that.status
+        && Objects.equals(healthCheck, that.healthCheck)
+        && checkIntervalMs == that.checkIntervalMs;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, id, version, urls, metadata, status);
+    return Objects.hash(name, id, version, urls, metadata, status, healthCheck);
   }
 
   @Override
@@ -208,6 +237,8 @@ public final class ServiceInstance {
     private @Nullable String id;
     private String version = "";
     private Status status = Status.UP;
+    private @Nullable String healthCheck;
+    private long checkIntervalMs;
 
     private Builder(String name) {
       this.name = checkSegment("a service name", name);
@@ -273,6 +304,31 @@ public final class ServiceInstance {
     /** Sets the status. */
     public Builder status(Status status) {
       this.status = Objects.requireNonNull(status, "status");
+      return this;
+    }
+
+    /**
+     * Lets the members probe the instance. While the probe fails, it is {@link Status#DOWN},
+     * although its process renews the lease. This has no effect on etcd, or unless the members'
+     * {@code --health-check-networks} has the address.
+     *
+     * @param url an {@code http} or {@code https} URL that answers with a status of success; {@code
+     *     tcp://host:port}; or {@code grpc://host:port/service} for gRPC's health service, with TLS
+     *     {@code grpcs}
+     * @param interval from one second to one day
+     */
+    public Builder healthCheck(String url, Duration interval) {
+      long ms = TimeUnit.MILLISECONDS.convert(interval);
+      if (!isHealthCheck(url, ms)) {
+        throw new IllegalArgumentException(
+            "a health check needs an http, https, tcp, grpc or grpcs URL, and an interval from"
+                + " one second to one day: \""
+                + url
+                + "\", "
+                + interval);
+      }
+      healthCheck = url;
+      checkIntervalMs = ms;
       return this;
     }
 

@@ -1,16 +1,18 @@
 package io.mooring.client;
 
-import static io.mooring.client.internal.RegistryKeys.SERVING;
-import static io.mooring.client.internal.RegistryKeys.STANDBY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.Namespace;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RegistryFormatTest {
+
+  private static final String SERVING = Namespace.DEFAULT.serving();
+  private static final String STANDBY = Namespace.DEFAULT.standby();
 
   private static final ServiceInstance PAY =
       ServiceInstance.builder("pay", "grpc://10.0.0.7:9000")

@@ -227,6 +227,20 @@ public final class Limits {
   /** Streams of the catalogue's changes. A further one gets "too many requests". */
   public static final int CATALOGUE_STREAMS = 1_000;
 
+  /**
+   * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.
+   */
+  public static final int CATALOGUE_VANISHED_SERVICES = 1_000;
+
+  /** Health checks of one instance. A registration with more is refused. */
+  public static final int INSTANCE_CHECKS = 16;
+
+  /** The longest timeout of a probe. A registration with a longer one is refused. */
+  public static final int PROBE_TIMEOUT_SECONDS = 30;
+
+  /** Probes that a member has under way. Further ones wait. */
+  public static final int PROBES = 1_000;
+
   /** Leases held by the expiry guard that the leader names. A list lacks the further ones. */
   public static final int LISTED_HELD_LEASES = 50_000;
 

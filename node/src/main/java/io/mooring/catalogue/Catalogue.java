@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
@@ -78,6 +79,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private final long maxBytes;
   private final long maxQueuedBytes;
   private final Supplier<View> store;
+  private final LongSupplier unixMs;
   private final ScheduledThreadPoolExecutor thread;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -110,6 +112,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     this.maxBytes = settings.maxBytes();
     this.maxQueuedBytes = Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4);
     this.store = store;
+    this.unixMs = unixMs;
     this.index = new CatalogueIndex(sources, maxBytes, unixMs);
     this.thread =
         new ScheduledThreadPoolExecutor(
@@ -162,9 +165,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     listeners.add(listener);
   }
 
-  /** Returns the instances to which a control key may have to be applied. Any thread. */
-  public ControlQueue controlQueue() {
-    return index.controlQueue();
+  /** Returns the instances whose keys may have to be rewritten. Any thread. */
+  public ReconcileQueue reconcileQueue() {
+    return index.reconcileQueue();
+  }
+
+  /** Returns the time on the clock of its changes. Any thread. */
+  public long unixMs() {
+    return unixMs.getAsLong();
   }
 
   /** Returns the prefixes that it follows. */
@@ -276,8 +284,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   private void update(List<Work> taken) {
-    boolean changed = reloadWanted.getAndSet(false);
-    if (changed) {
+    boolean reloading = reloadWanted.getAndSet(false);
+    boolean changed = reloading;
+    if (reloading) {
       reload();
     }
     for (Work work : taken) {
@@ -289,6 +298,23 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
     if (changed && !thread.isShutdown()) {
       publish();
+    }
+    if (reloading) {
+      findLapsedChecks();
+    }
+  }
+
+  /** The end of a TTL check's key is an event, which a reload does not see. */
+  private void findLapsedChecks() {
+    View stored = store.get();
+    for (TreeCursor<Service> services = view.services().cursor(); services.next(); ) {
+      for (TreeCursor<Instance> all = services.value().instances().cursor(); all.next(); ) {
+        for (HealthCheck check : all.value().checks()) {
+          if (check.leaseId() != 0 && stored.leases().get(check.leaseId()) == null) {
+            reconcileQueue().add(new InstanceName(services.value().fullName(), all.value().id()));
+          }
+        }
+      }
     }
   }
 

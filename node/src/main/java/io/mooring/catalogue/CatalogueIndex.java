@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * displace a drain, and junk under a prefix cannot displace an instance:
  *
  * <pre>
- *   instances 3/4     control keys 1/8     skipped keys 1/16     history 1/16
+ *   instances 3/4   control keys 1/8   history 1/16   skipped keys 1/32   departures 1/32
  * </pre>
  */
 public final class CatalogueIndex {
@@ -34,8 +35,9 @@ public final class CatalogueIndex {
   private final KeyTable<Control> controls;
   private final KeyTable<Skipped> skipped;
   private final History.Writer history;
-  private final Map<String, ServiceEditor> edited = new HashMap<>();
-  private final ControlQueue controlQueue = new ControlQueue();
+  private final Map<ServiceName, ServiceEditor> edited = new HashMap<>();
+  private final ReconcileQueue reconcileQueue = new ReconcileQueue();
+  private final Departures departures;
 
   private CatalogueView published = CatalogueView.NOT_LOADED;
   private long instanceCount;
@@ -52,8 +54,9 @@ public final class CatalogueIndex {
     this.unixMs = unixMs;
     this.maxInstanceBytes = maxBytes / 4 * 3;
     this.controls = new KeyTable<>(maxBytes / 8, Control::sizeBytes);
-    this.skipped = new KeyTable<>(maxBytes / 16, entry -> entry.reason().length());
+    this.skipped = new KeyTable<>(maxBytes / 32, entry -> entry.reason().length());
     this.history = new History.Writer(maxBytes / 16);
+    this.departures = new Departures(maxBytes / 32);
   }
 
   /** Takes note of a put. The key is frozen from now on. */
@@ -68,11 +71,11 @@ public final class CatalogueIndex {
    */
   void put(byte[] key, byte[] value, long leaseId, long modRevision, long revision) {
     Source source = sources.of(key);
-    if (source == null) {
+    if (source == null || source.equals(Source.ALIVE)) {
       return;
     }
     try {
-      String service = KeyNames.serviceOf(source, key);
+      ServiceName service = KeyNames.serviceOf(sources.namespaceOf(key), source, key);
       if (service == null) {
         return;
       }
@@ -112,8 +115,15 @@ public final class CatalogueIndex {
     if (source == null) {
       return;
     }
+    if (source.equals(Source.ALIVE)) {
+      InstanceName owner = KeyNames.ownerOfAlive(sources.namespaceOf(key), key);
+      if (owner != null && hasChecks(owner)) {
+        reconcileQueue.add(owner);
+      }
+      return;
+    }
     skipped.remove(key);
-    String service = serviceOf(source, key);
+    ServiceName service = serviceOf(source, key);
     if (service != null && source.equals(Source.CONTROL)) {
       setControl(service, key, null, revision);
     } else if (service != null) {
@@ -121,18 +131,27 @@ public final class CatalogueIndex {
     }
   }
 
-  private static @Nullable String serviceOf(Source source, byte[] key) {
+  private boolean hasChecks(InstanceName name) {
+    return Stream.of(name.key(true), name.key(false))
+        .map(key -> instance(name.service(), key.getBytes(UTF_8)))
+        .anyMatch(instance -> instance != null && !instance.checks().isEmpty());
+  }
+
+  private @Nullable ServiceName serviceOf(Source source, byte[] key) {
     try {
-      return KeyNames.serviceOf(source, key);
+      return KeyNames.serviceOf(sources.namespaceOf(key), source, key);
     } catch (MalformedException e) {
       return null;
     }
   }
 
-  /** Returns whether a version of a key is decoded already. */
+  /** Returns whether a version of a key is decoded already, or need not be. */
   boolean has(byte[] key, long modRevision) {
     Source source = sources.of(key);
-    String service = source == null ? null : serviceOf(source, key);
+    if (source == null || source.equals(Source.ALIVE)) {
+      return true;
+    }
+    ServiceName service = serviceOf(source, key);
     Instance instance = service == null ? null : instance(service, key);
     Control control = controls.get(key);
     Skipped entry = skipped.get(key);
@@ -145,7 +164,7 @@ public final class CatalogueIndex {
   List<byte[]> keys() {
     List<byte[]> keys = new ArrayList<>();
     for (TreeCursor<Service> services = published.services().cursor(); services.next(); ) {
-      if (!edited.containsKey(services.value().name())) {
+      if (!edited.containsKey(services.value().fullName())) {
         addKeys(services.value().instances(), keys);
       }
     }
@@ -166,7 +185,7 @@ public final class CatalogueIndex {
     return incomplete;
   }
 
-  private @Nullable TreeReader<Instance> instancesOf(String name) {
+  private @Nullable TreeReader<Instance> instancesOf(ServiceName name) {
     ServiceEditor editor = edited.get(name);
     if (editor != null) {
       return editor.instances();
@@ -175,20 +194,23 @@ public final class CatalogueIndex {
     return service == null ? null : service.instances();
   }
 
-  private @Nullable Instance instance(String service, byte[] key) {
+  private @Nullable Instance instance(ServiceName service, byte[] key) {
     TreeReader<Instance> instances = instancesOf(service);
     return instances == null ? null : instances.get(key);
   }
 
-  private void setInstance(String service, byte[] key, @Nullable Instance next, long revision) {
+  private void setInstance(
+      ServiceName service, byte[] key, @Nullable Instance next, long revision) {
     Instance after = next;
     if (after != null && !controls.isEmpty()) {
-      after = after.with(controls.get(Control.keyOf(service, after.id()).getBytes(UTF_8)));
+      after =
+          after.with(
+              controls.get(new InstanceName(service, after.id()).controlKey().getBytes(UTF_8)));
     }
     replace(service, instance(service, key), after, revision);
   }
 
-  private void setControl(String service, byte[] key, @Nullable Control next, long revision) {
+  private void setControl(ServiceName service, byte[] key, @Nullable Control next, long revision) {
     if (next == null) {
       controls.remove(key);
     } else {
@@ -203,18 +225,18 @@ public final class CatalogueIndex {
     }
   }
 
-  private void enqueue(String service, Instance instance) {
+  private void enqueue(ServiceName service, Instance instance) {
     if (instance.ownerObeys()) {
-      controlQueue.add(new ControlTarget(service, instance.id()));
+      reconcileQueue.add(new InstanceName(service, instance.id()));
     }
   }
 
-  ControlQueue controlQueue() {
-    return controlQueue;
+  ReconcileQueue reconcileQueue() {
+    return reconcileQueue;
   }
 
   private void replace(
-      String service, @Nullable Instance before, @Nullable Instance wanted, long revision) {
+      ServiceName service, @Nullable Instance before, @Nullable Instance wanted, long revision) {
     Instance after = wanted;
     if (after != null && instanceBytes + growthBytes(service, before, after) > maxInstanceBytes) {
       incomplete = true;
@@ -234,13 +256,20 @@ public final class CatalogueIndex {
       editor.add(after);
       instanceCount++;
     }
+    if (before != null && after != null && before.sameAs(after)) {
+      return;
+    }
+    editor.changedAt(revision);
     // What the first reading finds has not just arrived.
-    if (published.loaded() && (before == null || after == null || !before.sameAs(after))) {
-      history.add(new Change(editor.name(), before, after, revision, unixMs.getAsLong()));
+    if (published.loaded()) {
+      Change change = new Change(editor.name(), before, after, revision, unixMs.getAsLong());
+      history.add(change);
+      departures.note(change, editor.instances().size() == 0);
     }
   }
 
-  private long growthBytes(String service, @Nullable Instance before, @Nullable Instance after) {
+  private long growthBytes(
+      ServiceName service, @Nullable Instance before, @Nullable Instance after) {
     TreeReader<Instance> instances = instancesOf(service);
     long others = (instances == null ? 0 : instances.size()) - (before == null ? 0 : 1);
     long own = others == 0 ? ServiceEditor.sizeBytes(service) : 0;
@@ -261,7 +290,7 @@ public final class CatalogueIndex {
   public CatalogueView publish(long revision) {
     TreeEditor<Service> services = published.services().edit();
     for (ServiceEditor editor : edited.values()) {
-      byte[] name = editor.name().getBytes(UTF_8);
+      byte[] name = editor.name().key();
       Service service = editor.freeze();
       if (service == null) {
         services.remove(name);
@@ -275,11 +304,16 @@ public final class CatalogueIndex {
             true,
             revision,
             services.freeze(),
+            departures.publish(),
             controls.publish(),
             skipped.publish(),
             history.publish(),
             instanceCount,
-            instanceBytes + controls.bytes() + skipped.bytes() + history.bytes(),
+            instanceBytes
+                + controls.bytes()
+                + skipped.bytes()
+                + history.bytes()
+                + departures.bytes(),
             incomplete);
     return published;
   }

@@ -3,6 +3,9 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.storage.tree.PersistentTree;
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.client.internal.Namespace;
+import io.mooring.machine.mvcc.KeyRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param loaded false until the store has been read for the first time; nothing is known before
  * @param revision store revision of the newest change that it contains
- * @param services by name in UTF-8; each has at least one instance
+ * @param services of all namespaces, by {@link ServiceName#key}; each has at least one instance
+ * @param vanished for the services that lost their last instance most lately, its departure; by the
+ *     same keys
  * @param controls the operators' control keys, by key
  * @param skipped the keys whose values do not decode, by key
  * @param history the latest changes of instances
@@ -23,6 +28,7 @@ public record CatalogueView(
     boolean loaded,
     long revision,
     PersistentTree<Service> services,
+    PersistentTree<Change> vanished,
     PersistentTree<Control> controls,
     PersistentTree<Skipped> skipped,
     History history,
@@ -38,13 +44,30 @@ public record CatalogueView(
           PersistentTree.empty(),
           PersistentTree.empty(),
           PersistentTree.empty(),
+          PersistentTree.empty(),
           History.EMPTY,
           0,
           0,
           false);
 
   /** Returns the service with exactly this name, or null. */
-  public @Nullable Service service(String name) {
-    return services.get(name.getBytes(UTF_8));
+  public @Nullable Service service(ServiceName name) {
+    return services.get(name.key());
+  }
+
+  /** Returns the services of a namespace, in the order of their names. */
+  public TreeCursor<Service> servicesIn(Namespace namespace) {
+    KeyRange names = ServiceName.keysOf(namespace);
+    return services.cursor(names.from(), names.to());
+  }
+
+  /** Returns the instance in the Java client's layout with a name, or null. */
+  public @Nullable Instance instance(InstanceName name) {
+    Service service = service(name.service());
+    if (service == null) {
+      return null;
+    }
+    Instance serving = service.instances().get(name.key(true).getBytes(UTF_8));
+    return serving != null ? serving : service.instances().get(name.key(false).getBytes(UTF_8));
   }
 }

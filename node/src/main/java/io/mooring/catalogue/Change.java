@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param unixMs when this member saw the change
  */
 public record Change(
-    String service,
+    ServiceName service,
     @Nullable Instance before,
     @Nullable Instance after,
     long revision,

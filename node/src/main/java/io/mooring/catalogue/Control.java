@@ -1,7 +1,5 @@
 package io.mooring.catalogue;
 
-import io.mooring.client.internal.RegistryKeys;
-
 /**
  * What an operator wants of an instance: the content of its control key.
  *
@@ -11,7 +9,7 @@ import io.mooring.client.internal.RegistryKeys;
  * @param time when, in RFC 3339; may be empty
  */
 public record Control(
-    String service,
+    ServiceName service,
     String id,
     boolean drain,
     int weight,
@@ -20,17 +18,19 @@ public record Control(
     String time,
     long modRevision) {
 
-  /** The directory of the control keys, which are {@code NAME/ID} below it. */
-  public static final String PREFIX = RegistryKeys.CONTROL;
-
-  /** Returns the control key of an instance. */
-  public static String keyOf(String service, String id) {
-    return RegistryKeys.key(PREFIX, service, id);
+  /** Returns its key in the store. */
+  public String key() {
+    return new InstanceName(service, id).controlKey();
   }
 
   /** Estimates the heap of its texts. */
   public int sizeBytes() {
     return 200
-        + 2 * (service.length() + id.length() + by.length() + reason.length() + time.length());
+        + 2
+            * (service.name().length()
+                + id.length()
+                + by.length()
+                + reason.length()
+                + time.length());
   }
 }

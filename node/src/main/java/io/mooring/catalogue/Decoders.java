@@ -56,7 +56,9 @@ final class Decoders {
     Status status = standby ? standbyStatus(json) : Status.UP;
     boolean hasAddr = field(json, "Addr") instanceof String;
     if (field(json, "endpoints") instanceof JsonArray urls && !urls.isEmpty()) {
-      return kratos(hasAddr ? Layout.MOORING : Layout.KRATOS, json, status);
+      return hasAddr
+          ? kratos(Layout.MOORING, json, status).withOwnFields(json)
+          : kratos(Layout.KRATOS, json, status);
     }
     if (hasAddr) {
       return grpc(json, status);
@@ -146,7 +148,7 @@ final class Decoders {
         Status.UP);
   }
 
-  static Control control(String service, byte[] key, String value, long modRevision)
+  static Control control(ServiceName service, byte[] key, String value, long modRevision)
       throws MalformedException {
     try {
       ControlValue it = ControlValue.parse(value);

@@ -23,7 +23,7 @@ public record Endpoint(String scheme, String host, int port) {
               + "(?::([0-9]{1,5}+))?(?:[/?#].*)?");
 
   /** Parses a URL, {@code host:port} or a host alone; returns null if the text is none of them. */
-  static @Nullable Endpoint parse(String text) {
+  public static @Nullable Endpoint parse(String text) {
     Matcher url = URL.matcher(text);
     if (!url.matches()) {
       return null;

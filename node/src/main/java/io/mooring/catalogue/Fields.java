@@ -39,6 +39,10 @@ final class Fields {
     return strings;
   }
 
+  static long number(JsonObject json, String name, long otherwise) {
+    return json.getValue(name) instanceof Number number ? number.longValue() : otherwise;
+  }
+
   /** Reads an integer from a number or a string. */
   static int atLeast(int min, @Nullable Object value, int otherwise) {
     try {

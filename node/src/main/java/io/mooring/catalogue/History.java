@@ -54,7 +54,7 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
     private long bytes;
 
     /** The arrivals and departures of the newest revision that may be one half of a move. */
-    private final Map<String, Long> halves = new HashMap<>();
+    private final Map<InstanceName, Long> halves = new HashMap<>();
 
     private long revision;
 
@@ -88,7 +88,8 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
           || (change.before() != null && change.after() != null)) {
         return false;
       }
-      Long number = halves.put(change.service() + "/" + instance.id(), end);
+      InstanceName name = new InstanceName(change.service(), instance.id());
+      Long number = halves.put(name, end);
       Change other = number == null ? null : changes.get(key(number));
       if (number == null || other == null || (other.after() == null) == (change.after() == null)) {
         return false;
@@ -99,7 +100,7 @@ public record History(PersistentTree<Change> changes, long end, long completeAft
           new Change(change.service(), left.before(), arrived.after(), revision, change.unixMs());
       changes.put(key(number), move);
       bytes += move.sizeBytes() - other.sizeBytes();
-      halves.remove(change.service() + "/" + instance.id());
+      halves.remove(name);
       return true;
     }
 

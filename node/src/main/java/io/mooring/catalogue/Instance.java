@@ -1,6 +1,7 @@
 package io.mooring.catalogue;
 
 import io.mooring.base.Check;
+import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class Instance {
 
   /** The heap of this object, its address, two array headers and its places in two trees. */
-  private static final int FIXED_BYTES = 176;
+  private static final int FIXED_BYTES = 184;
 
   private final byte[] key;
   private final Source source;
@@ -31,6 +32,8 @@ public final class Instance {
   private final int weight;
   private final Status status;
   private final @Nullable Control control;
+  private final List<HealthCheck> checks;
+  private final Origin origin;
 
   /**
    * What a decoder finds in a key.
@@ -45,7 +48,35 @@ public final class Instance {
       Map<String, String> metadata,
       int weight,
       int priority,
-      Status status) {}
+      Status status,
+      List<HealthCheck> checks,
+      Origin origin) {
+
+    Registration(
+        Layout layout,
+        List<String> urls,
+        String version,
+        Map<String, String> metadata,
+        int weight,
+        int priority,
+        Status status) {
+      this(layout, urls, version, metadata, weight, priority, status, List.of(), Origin.NONE);
+    }
+
+    /** Adds what only a value in the Java client's layout has. */
+    Registration withOwnFields(JsonObject json) {
+      return new Registration(
+          layout,
+          urls,
+          version,
+          metadata,
+          weight,
+          priority,
+          status,
+          HealthCheck.allOf(json),
+          Origin.of(json));
+    }
+  }
 
   Instance(byte[] key, Source source, long leaseId, long modRevision, Registration found) {
     Endpoint main = Check.present(Endpoint.parse(found.urls().get(0)), "a decoded address");
@@ -61,6 +92,8 @@ public final class Instance {
     this.weight = found.weight();
     this.status = found.status();
     this.control = null;
+    this.checks = found.checks();
+    this.origin = found.origin();
   }
 
   private Instance(Instance registered, @Nullable Control control) {
@@ -76,6 +109,8 @@ public final class Instance {
     this.weight = registered.weight;
     this.status = registered.status;
     this.control = control;
+    this.checks = registered.checks;
+    this.origin = registered.origin;
   }
 
   /** Returns this instance under another control key, or under none. */
@@ -133,6 +168,15 @@ public final class Instance {
     return Check.present(Endpoint.parse(urls().get(0)), "a decoded address");
   }
 
+  /** Returns the first endpoint with HTTP or HTTPS, or else the main one. */
+  public Endpoint webEndpoint() {
+    List<Endpoint> all = endpoints();
+    return all.stream()
+        .filter(it -> it.scheme().equals("http") || it.scheme().equals("https"))
+        .findFirst()
+        .orElse(all.get(0));
+  }
+
   /** Returns the endpoints that have a host, the main one first. */
   public List<Endpoint> endpoints() {
     return urls().stream().<Endpoint>mapMulti(Instance::parseInto).toList();
@@ -185,6 +229,21 @@ public final class Instance {
     return control;
   }
 
+  /** Returns its health checks with their results. */
+  public List<HealthCheck> checks() {
+    return checks;
+  }
+
+  /** Returns the check with an id, or null. */
+  public @Nullable HealthCheck check(String id) {
+    return checks.stream().filter(check -> check.id().equals(id)).findAny().orElse(null);
+  }
+
+  /** Returns the API through which it was registered. */
+  public Origin origin() {
+    return origin;
+  }
+
   /** Returns whether readers see no difference, apart from the revision. */
   boolean sameAs(Instance other) {
     return Arrays.equals(key, other.key)
@@ -193,11 +252,17 @@ public final class Instance {
         && leaseId == other.leaseId
         && priority == other.priority
         && weight() == other.weight()
+        && checks.equals(other.checks)
+        && origin.sameAs(other.origin)
         && status() == other.status();
   }
 
   /** Estimates the heap that it takes in the catalogue. */
   public int sizeBytes() {
-    return FIXED_BYTES + key.length + details.length;
+    int bytes = FIXED_BYTES + key.length + details.length + origin.json().length;
+    for (HealthCheck check : checks) {
+      bytes += check.sizeBytes();
+    }
+    return bytes;
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.mooring.client.internal.Namespace;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,16 +21,40 @@ final class KeyNames {
    * Returns the name of a key's service; null for a key that its framework keeps beside the
    * instances.
    */
-  static @Nullable String serviceOf(Source source, byte[] key) throws MalformedException {
+  static @Nullable ServiceName serviceOf(Namespace namespace, Source source, byte[] key)
+      throws MalformedException {
+    String name = nameIn(source, pathOf(namespace, source, key));
+    return name == null ? null : new ServiceName(namespace, name);
+  }
+
+  /** Returns the instance to which the key of a TTL check belongs; null if it is no such key. */
+  static @Nullable InstanceName ownerOfAlive(Namespace namespace, byte[] key) {
+    try {
+      String[] parts = pathOf(namespace, Source.ALIVE, key).split("/", 3);
+      return parts.length < 3
+          ? null
+          : new InstanceName(new ServiceName(namespace, parts[0]), parts[1]);
+    } catch (MalformedException e) {
+      return null;
+    }
+  }
+
+  private static String pathOf(Namespace namespace, Source source, byte[] key)
+      throws MalformedException {
     if (!UnsafeByteOperations.unsafeWrap(key).isValidUtf8()) {
       throw new MalformedException("the key is not UTF-8");
     }
-    String path = new String(key, UTF_8).substring(source.prefix().length());
+    String path =
+        new String(key, UTF_8).substring(namespace.root().length() + source.prefix().length());
     for (int i = 0; i < path.length(); i++) {
       if (Character.isISOControl(path.charAt(i))) {
         throw new MalformedException("the key has a control character");
       }
     }
+    return path;
+  }
+
+  private static @Nullable String nameIn(Source source, String path) throws MalformedException {
     return switch (source.layout()) {
       case MOORING -> source.equals(Source.CONTROL) ? directory(path) : firstOfTwo(path);
       case KRATOS, GO_MICRO, KITEX, HERTZ -> directory(path);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.client.internal.Namespace;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,10 +110,11 @@ public final class Selection {
    * Returns a change as this reader sees it, or null. An instance that enters the selection
    * arrives, and one that drops out of it leaves.
    *
-   * @param service the only one of interest; null for all
+   * @param service the only one of interest in the namespace; null for all
    */
-  public @Nullable Change view(Change change, @Nullable String service) {
-    if (service != null && !service.equals(change.service())) {
+  public @Nullable Change view(Change change, Namespace namespace, @Nullable String service) {
+    if (!namespace.equals(change.service().namespace())
+        || (service != null && !service.equals(change.service().name()))) {
       return null;
     }
     Instance before = change.before() != null && has(change.before()) ? change.before() : null;

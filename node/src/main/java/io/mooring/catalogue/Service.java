@@ -15,12 +15,23 @@ import java.util.Objects;
 /**
  * The instances that have one name, whatever their frameworks are. Immutable.
  *
+ * @param revision that of the last change of an instance, departures included; for a service that
+ *     has not changed since, that at which the store was read
  * @param instances of any status, by their keys in the store
  * @param up those that take traffic, by their keys in the store
  * @param tally their numbers by status and by framework
  */
 public record Service(
-    String name, PersistentTree<Instance> instances, PersistentTree<Instance> up, Tally tally) {
+    ServiceName fullName,
+    long revision,
+    PersistentTree<Instance> instances,
+    PersistentTree<Instance> up,
+    Tally tally) {
+
+  /** Returns its name within its namespace. */
+  public String name() {
+    return fullName.name();
+  }
 
   /**
    * Returns the instances that take traffic, in the order of their keys. Nothing is copied: {@code

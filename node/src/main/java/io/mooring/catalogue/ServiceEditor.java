@@ -1,7 +1,5 @@
 package io.mooring.catalogue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import org.jspecify.annotations.Nullable;
@@ -12,30 +10,36 @@ final class ServiceEditor {
   /** The heap of a service without its instances: mostly the first leaf of each of its trees. */
   private static final int FIXED_BYTES = 1_536;
 
-  private final String name;
+  private final ServiceName name;
   private final TreeEditor<Instance> instances;
   private final TreeEditor<Instance> up;
   private final Tally tally;
+  private long revision;
 
   /** Begins with a service, or with no instances. */
-  ServiceEditor(String name, @Nullable Service from) {
-    this.name = from == null ? name : from.name();
+  ServiceEditor(ServiceName name, @Nullable Service from) {
+    this.name = from == null ? name : from.fullName();
     instances = (from == null ? PersistentTree.<Instance>empty() : from.instances()).edit();
     up = (from == null ? PersistentTree.<Instance>empty() : from.up()).edit();
     tally = from == null ? new Tally() : from.tally().copy();
+    revision = from == null ? 0 : from.revision();
   }
 
   /** Estimates the heap of a service without its instances. */
-  static int sizeBytes(String name) {
-    return FIXED_BYTES + 2 * name.getBytes(UTF_8).length;
+  static int sizeBytes(ServiceName name) {
+    return FIXED_BYTES + 2 * name.key().length;
   }
 
-  String name() {
+  ServiceName name() {
     return name;
   }
 
   TreeEditor<Instance> instances() {
     return instances;
+  }
+
+  void changedAt(long changed) {
+    revision = changed;
   }
 
   void add(Instance instance) {
@@ -54,6 +58,8 @@ final class ServiceEditor {
 
   /** Ends the editing. Returns null if no instance is left. */
   @Nullable Service freeze() {
-    return instances.size() == 0 ? null : new Service(name, instances.freeze(), up.freeze(), tally);
+    return instances.size() == 0
+        ? null
+        : new Service(name, revision, instances.freeze(), up.freeze(), tally);
   }
 }

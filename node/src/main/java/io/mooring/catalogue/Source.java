@@ -1,19 +1,22 @@
 package io.mooring.catalogue;
 
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import java.util.List;
 
 /** A prefix that the catalogue follows, and the layout of the keys under it. */
 public record Source(Layout layout, String prefix) {
 
   /** The instances of the Java client that are up. Dubbo's applications register here too. */
-  public static final Source SERVING = new Source(Layout.MOORING, RegistryKeys.SERVING);
+  public static final Source SERVING = new Source(Layout.MOORING, Namespace.DEFAULT.serving());
 
   /** The instances of the Java client that are not up. */
-  public static final Source STANDBY = new Source(Layout.MOORING, RegistryKeys.STANDBY);
+  public static final Source STANDBY = new Source(Layout.MOORING, Namespace.DEFAULT.standby());
 
   /** The operators' control keys, which are no instances. */
-  public static final Source CONTROL = new Source(Layout.MOORING, Control.PREFIX);
+  public static final Source CONTROL = new Source(Layout.MOORING, Namespace.DEFAULT.control());
+
+  /** The keys of TTL checks, of which only the end matters. */
+  public static final Source ALIVE = new Source(Layout.MOORING, Namespace.DEFAULT.alive());
 
   /** What is followed without any setting. */
   public static final List<Source> DEFAULTS =
@@ -21,6 +24,7 @@ public record Source(Layout layout, String prefix) {
           SERVING,
           STANDBY,
           CONTROL,
+          ALIVE,
           new Source(Layout.KRATOS, "/microservices/"),
           new Source(Layout.GO_MICRO, "/micro/registry/"),
           new Source(Layout.GO_MICRO, "/micro-registry/"),
@@ -29,9 +33,14 @@ public record Source(Layout layout, String prefix) {
           new Source(Layout.DUBBO, "/dubbo/"),
           new Source(Layout.SKYDNS, "/skydns/"));
 
+  /** Returns whether it is also followed below the root of a namespace. */
+  public boolean isIn(Namespace namespace) {
+    return namespace.isDefault() || prefix.startsWith("/");
+  }
+
   /** Returns the prefix of those of its keys that may belong to a service. */
-  public String prefixOf(String service) {
-    return KeyNames.prefixOf(this, service);
+  public String prefixOf(ServiceName service) {
+    return service.namespace().root() + KeyNames.prefixOf(this, service.name());
   }
 
   /**

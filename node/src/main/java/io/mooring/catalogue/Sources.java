@@ -3,13 +3,20 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.mooring.client.internal.Namespace;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The followed prefixes. Of two that a key has, the longer one counts. Immutable. */
+/**
+ * The followed prefixes, also below the root of each namespace. Of two that a key has, the longer
+ * one counts. Immutable.
+ */
 final class Sources {
+
+  private static final byte[] NAMESPACES = Namespace.DIRECTORY.getBytes(UTF_8);
 
   private final Source[] sources;
   private final byte[][] prefixes;
@@ -20,10 +27,13 @@ final class Sources {
         all.stream().sorted(Comparator.comparingInt(source -> -source.prefix().length())).toList();
     sources = longestFirst.toArray(Source[]::new);
     prefixes = longestFirst.stream().map(it -> it.prefix().getBytes(UTF_8)).toArray(byte[][]::new);
+    List<String> followed =
+        Stream.concat(all.stream().map(Source::prefix), Stream.of(Namespace.DIRECTORY))
+            .distinct()
+            .toList();
     ranges =
-        all.stream()
-            .map(Source::prefix)
-            .filter(prefix -> all.stream().noneMatch(other -> isInside(prefix, other.prefix())))
+        followed.stream()
+            .filter(prefix -> followed.stream().noneMatch(other -> isInside(prefix, other)))
             .map(prefix -> KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)))
             .toList();
   }
@@ -34,8 +44,23 @@ final class Sources {
 
   /** Returns the source of a key, or null. The apply thread asks this of every changed key. */
   @Nullable Source of(byte[] key) {
+    Source plain = at(key, 0);
+    int root = plain == null ? rootBytes(key) : 0;
+    return root == 0 ? plain : at(key, root);
+  }
+
+  /** Returns the namespace of a key that has a source. */
+  Namespace namespaceOf(byte[] key) {
+    return at(key, 0) != null ? Namespace.DEFAULT : Namespace.ofKey(new String(key, UTF_8));
+  }
+
+  private static int rootBytes(byte[] key) {
+    return hasAt(key, 0, NAMESPACES) ? Namespace.ofKey(new String(key, UTF_8)).root().length() : 0;
+  }
+
+  private @Nullable Source at(byte[] key, int offset) {
     for (int i = 0; i < prefixes.length; i++) {
-      if (startsWith(key, prefixes[i])) {
+      if (hasAt(key, offset, prefixes[i])) {
         return sources[i];
       }
     }
@@ -43,12 +68,12 @@ final class Sources {
   }
 
   /** Most keys differ in the first two bytes, before a vectorized comparison has begun. */
-  private static boolean startsWith(byte[] key, byte[] prefix) {
-    if (key.length < prefix.length) {
+  private static boolean hasAt(byte[] key, int offset, byte[] prefix) {
+    if (key.length - offset < prefix.length) {
       return false;
     }
     for (int i = 0; i < prefix.length; i++) {
-      if (key[i] != prefix[i]) {
+      if (key[offset + i] != prefix[i]) {
         return false;
       }
     }

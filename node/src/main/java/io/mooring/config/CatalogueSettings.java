@@ -4,7 +4,7 @@ import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.mooring.catalogue.Layout;
 import io.mooring.catalogue.Source;
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -15,8 +15,10 @@ import java.util.stream.Stream;
  *
  * @param sources the default prefixes, and those that the operator has added
  * @param maxBytes limit of its heap; 0 for a part of the member's heap
+ * @param probedNetworks where health checks may connect; none turns probes off
  */
-public record CatalogueSettings(boolean enabled, List<Source> sources, long maxBytes) {
+public record CatalogueSettings(
+    boolean enabled, List<Source> sources, long maxBytes, List<Network> probedNetworks) {
 
   private static final long MIN_BYTES = 64 << 10;
 
@@ -32,7 +34,26 @@ public record CatalogueSettings(boolean enabled, List<Source> sources, long maxB
     }
     Setting prefixes = settings.get("catalogue-prefixes");
     return new CatalogueSettings(
-        settings.get("catalogue").isTrue(), sources(prefixes.list(), prefixes::refuse), maxBytes);
+        settings.get("catalogue").isTrue(),
+        sources(prefixes.list(), prefixes::refuse),
+        maxBytes,
+        networks(settings));
+  }
+
+  private static List<Network> networks(Settings settings) {
+    Setting setting = settings.get("health-check-networks");
+    List<Network> networks = new ArrayList<>();
+    for (String text : setting.list()) {
+      Network network = Network.parse(text);
+      if (network == null) {
+        throw setting.refuse("must be networks such as 10.0.0.0/8,fd00::/8");
+      }
+      networks.add(network);
+    }
+    if (!networks.isEmpty() && !settings.get("catalogue").isTrue()) {
+      throw setting.refuse("needs the catalogue, which is turned off");
+    }
+    return List.copyOf(networks);
   }
 
   /**
@@ -73,8 +94,8 @@ public record CatalogueSettings(boolean enabled, List<Source> sources, long maxB
     if (prefix.equals("/") || prefix.endsWith("//")) {
       throw refuse.apply("a prefix must end with a name, such as /rpc or user.rpc");
     }
-    if (prefix.startsWith(RegistryKeys.RESERVED)) {
-      throw refuse.apply(RegistryKeys.RESERVED + " is reserved for the Java client's registry");
+    if (prefix.startsWith(Namespace.RESERVED)) {
+      throw refuse.apply(Namespace.RESERVED + " is reserved for the Java client's registry");
     }
     return new Source(layout, prefix);
   }

@@ -255,6 +255,11 @@ public final class FlagCatalogue {
         "",
         "further prefixes as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc");
     honoured("catalogue-max-bytes", Kind.BYTES, "0", "heap for the catalogue; 0: 1/8 of the heap");
+    honoured(
+        "health-check-networks",
+        Kind.LIST,
+        "",
+        "networks in which instances may be probed, such as 10.0.0.0/8");
   }
 
   private void logging() {

@@ -1,14 +1,26 @@
 package io.mooring.console;
 
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.lease.LeaseExpiry;
+import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.service.MaintenanceService;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.inquiry.Inquiries;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** What the routes about the cluster share between all loops of a member. Any thread. */
 public final class ClusterParts {
 
   private final Inquiries inquiries;
+  private final long memberId;
+  private final ServiceWatchers watchers;
   private final MemberLinks links;
   private final Expiries expiries;
   private final HeldLeases heldLeases;
@@ -23,15 +35,19 @@ public final class ClusterParts {
       Inquiries inquiries,
       MemberFigures figures,
       MemberActivity activity,
+      ServiceWatchers watchers,
       MaintenanceService maintenance,
       Consensus consensus,
       LeaseExpiry leases) {
     this.expiries = new Expiries(inquiries, consensus, leases);
     this.inquiries = inquiries;
+    this.memberId = figures.member().memberId();
+    this.watchers = watchers;
     this.links = figures.links();
     this.heldLeases = new HeldLeases(inquiries, consensus, leases);
     figures.addTo(inquiries);
     activity.addTo(inquiries);
+    watchers.addTo(inquiries);
     LeaderRoutes.answer(inquiries, maintenance);
   }
 
@@ -43,6 +59,31 @@ public final class ClusterParts {
   /** The way to ask the leader which leases the expiry guard holds. */
   public HeldLeases heldLeases() {
     return heldLeases;
+  }
+
+  /**
+   * Returns the answer of each connected member that gives one in time, by its id in hexadecimal.
+   */
+  Future<Map<String, JsonObject>> askAll(
+      CallContext call, MemberTable members, String topic, JsonObject question, long timeoutNs) {
+    CallContext context =
+        new CallContext(call.loop(), call.loop().nowNs() + timeoutNs, call.credentials(), false);
+    Map<String, JsonObject> answers = new TreeMap<>();
+    List<Future<?>> asked = new ArrayList<>();
+    for (Member member : members.list()) {
+      long id = member.getID();
+      if (id == memberId || links.connectedNs(id) >= 0) {
+        asked.add(
+            inquiries
+                .ask(context, id, topic, question)
+                .map(answer -> answers.put(Long.toHexString(id), answer)));
+      }
+    }
+    return Future.join(asked).otherwiseEmpty().map(answers);
+  }
+
+  ServiceWatchers watchers() {
+    return watchers;
   }
 
   MemberLinks links() {

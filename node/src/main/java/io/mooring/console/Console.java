@@ -1,6 +1,7 @@
 package io.mooring.console;
 
 import io.mooring.base.MemberInfo;
+import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.raft.Consensus;
@@ -34,6 +35,7 @@ public final class Console {
       ReaderPool readers,
       Traffic traffic,
       ClusterParts cluster,
+      CatalogueService catalogue,
       DnsRoutes dns) {
 
     /** The way to the state of the member. */
@@ -70,6 +72,8 @@ public final class Console {
     new LeaderRoutes(parts).addTo(routes);
     new BackupRoutes(parts).addTo(routes);
     parts.dns().addTo(routes);
+    parts.cluster().watchers().addTo(routes, parts);
+    DocumentRoutes.addTo(routes, parts);
     ReadableKeys.Source keys = new ReadableKeys.Source(parts.access(), parts.readers());
     new KeyRoutes(keys).addTo(routes);
     new LeaseRoutes(keys, parts.cluster().expiries()).addTo(routes);

@@ -3,6 +3,7 @@ package io.mooring.console;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.net.dns.DnsServer;
@@ -38,7 +39,7 @@ public final class DnsRoutes {
   }
 
   private Future<JsonObject> name(ApiCall call) {
-    String name = call.arguments().required("service");
+    ServiceName name = call.arguments().service();
     DnsServer server = dns;
     if (server == null) {
       return Future.succeededFuture(new JsonObject().put("enabled", false));

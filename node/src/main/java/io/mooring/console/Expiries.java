@@ -4,6 +4,7 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.raft.Consensus;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.inquiry.Inquiries;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;

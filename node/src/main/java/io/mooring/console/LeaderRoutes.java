@@ -6,6 +6,7 @@ import io.mooring.machine.auth.Access.Need;
 import io.mooring.net.web.ApiCall;
 import io.mooring.net.web.Arguments;
 import io.mooring.service.MaintenanceService;
+import io.mooring.service.inquiry.Inquiries;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 

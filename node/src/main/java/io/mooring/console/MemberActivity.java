@@ -5,6 +5,7 @@ import io.mooring.diagnostics.SlowRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.LaggingStream;
 import io.mooring.watch.WatchHub;
 import io.vertx.core.Future;

@@ -12,6 +12,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.StoreFigures;
+import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.WatchHub;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -54,6 +55,10 @@ public record MemberFigures(
   /** Answers the inquiries for the figures. Like the metrics, they need no user. */
   void addTo(Inquiries inquiries) {
     inquiries.answer(TOPIC, Need.NOTHING, (context, arguments) -> Future.succeededFuture(read()));
+    inquiries.answer(
+        Traffic.TOPIC,
+        Need.NOTHING,
+        (context, arguments) -> Future.succeededFuture(traffic.samples()));
   }
 
   private JsonObject read() {

@@ -7,11 +7,13 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.cluster.AlarmTable;
+import io.mooring.net.web.ApiCall;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
 import io.mooring.raft.TermHistory;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.inquiry.Inquiries;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -22,12 +24,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that show all members: {@code members} with their figures, and {@code
- * members/activity} with what is slow on them.
+ * The routes that show all members: {@code members} with their figures, {@code members/traffic}
+ * with their last minutes, and {@code members/activity} with what is slow on them.
  *
  * <p>A member that is down or hangs must not hold up the page, nor be pestered. So only members
  * that Raft is connected with are asked, each by one inquiry at a time however many pages are open,
@@ -59,7 +62,11 @@ final class MemberRoutes {
 
   void addTo(ApiRoutes api) {
     api.get("members", Need.USER, call -> members());
-    api.get("members/activity", Need.ROOT, call -> activity(call.context()));
+    api.get(
+        "members/activity",
+        Need.ROOT,
+        call -> askAll(call, MemberActivity.TOPIC, INQUIRY_TIMEOUT_NS));
+    api.get("members/traffic", Need.USER, call -> askAll(call, Traffic.TOPIC, 2 * PATIENCE_NS));
   }
 
   /** What this loop knows of the figures of one member. */
@@ -187,30 +194,13 @@ final class MemberRoutes {
         .put("leaderlessSeconds", term.leaderlessNs() / 1e9);
   }
 
-  /** Returns the activity of each member that answers, by its id. */
-  private Future<JsonObject> activity(CallContext call) {
-    JsonObject answers = new JsonObject();
-    List<Future<JsonObject>> asked = new ArrayList<>();
-    for (Member member : parts.consensus().view().members().list()) {
-      if (isConnected(member.getID())) {
-        asked.add(
-            inquiries
-                .ask(
-                    context(call.credentials()),
-                    member.getID(),
-                    MemberActivity.TOPIC,
-                    new JsonObject())
-                .andThen(
-                    answer -> {
-                      if (answer.succeeded()) {
-                        answers.put(hex(member.getID()), answer.result());
-                      }
-                    }));
-      }
-    }
-    return Future.join(asked)
-        .otherwiseEmpty()
-        .map(done -> new JsonObject().put("members", answers));
+  /** Returns the answer of each member that gives one, by its id. */
+  private Future<JsonObject> askAll(ApiCall call, String topic, long timeoutNs) {
+    return parts
+        .cluster()
+        .askAll(
+            call.context(), parts.consensus().view().members(), topic, new JsonObject(), timeoutNs)
+        .map(answers -> JsonObject.of("members", new JsonObject(new TreeMap<>(answers))));
   }
 
   private boolean isConnected(long memberId) {

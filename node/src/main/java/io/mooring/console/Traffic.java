@@ -5,6 +5,7 @@ import io.mooring.base.Check;
 import io.mooring.base.DurationsByResult;
 import io.mooring.base.Histogram;
 import io.mooring.diagnostics.ServiceStats;
+import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.EtcdApi;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.net.grpc.GrpcStats;
@@ -12,14 +13,25 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The requests that a member has served since its start, from the counters of its metrics. The
  * charts of the console show the differences between two readings. Any thread.
  */
 public final class Traffic {
+
+  static final String TOPIC = "traffic";
+
+  private static final long SAMPLE_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final int SAMPLES = 60;
+
+  private record Sample(long uptimeNs, String traffic) {}
 
   private static final Set<BodyCase> WRITES =
       Set.of(
@@ -31,11 +43,47 @@ public final class Traffic {
 
   private final ServiceStats services;
   private final GrpcStats calls;
+  private final LongSupplier uptimeNs;
+
+  /** The last five minutes, the oldest first. */
+  private final Deque<Sample> samples = new ConcurrentLinkedDeque<>();
 
   /** Creates the reader of a member's counters. */
-  public Traffic(ServiceStats services, GrpcStats calls) {
+  public Traffic(ServiceStats services, GrpcStats calls, LongSupplier uptimeNs) {
     this.services = services;
+    this.uptimeNs = uptimeNs;
     this.calls = calls;
+  }
+
+  /** Keeps readings from now on, so that a chart has its last minutes when a page opens. */
+  public void sampleOn(Loop loop) {
+    var unused =
+        loop.alignedTimer(
+            SAMPLE_NS,
+            () -> {
+              samples.add(new Sample(uptimeNs.getAsLong(), read().encode()));
+              if (samples.size() > SAMPLES) {
+                samples.remove();
+              }
+              sampleOn(loop);
+            });
+  }
+
+  /** Returns the readings that it has kept. */
+  JsonObject samples() {
+    long nowNs = uptimeNs.getAsLong();
+    JsonArray all = new JsonArray();
+    for (Sample sample : samples) {
+      all.add(
+          JsonObject.of(
+              "ageSeconds",
+              (nowNs - sample.uptimeNs) / 1e9,
+              "uptimeSeconds",
+              sample.uptimeNs / 1e9,
+              "traffic",
+              new JsonObject(sample.traffic)));
+    }
+    return JsonObject.of("samples", all);
   }
 
   /** Returns the present counts. Members pass this on to each other, so fields are only added. */

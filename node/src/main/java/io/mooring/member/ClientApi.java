@@ -7,14 +7,15 @@ import io.mooring.backup.StoreScans;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.Assets;
 import io.mooring.console.ClusterParts;
 import io.mooring.console.Console;
 import io.mooring.console.DnsRoutes;
-import io.mooring.console.Inquiries;
 import io.mooring.console.MemberActivity;
 import io.mooring.console.MemberFigures;
+import io.mooring.console.ServiceWatchers;
 import io.mooring.console.Traffic;
 import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
@@ -23,7 +24,6 @@ import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseVerticle;
-import io.mooring.metrics.CatalogueMetrics;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
 import io.mooring.metrics.LeaseMetrics;
@@ -32,7 +32,6 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.RequestMetrics;
 import io.mooring.metrics.StoreMetrics;
 import io.mooring.metrics.WatchMetrics;
-import io.mooring.net.catalogue.CatalogueApi;
 import io.mooring.net.catalogue.CatalogueRoutes;
 import io.mooring.net.dns.DnsServer;
 import io.mooring.net.gateway.JsonGateway;
@@ -56,6 +55,7 @@ import io.mooring.service.LeaseService;
 import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.WatchService;
+import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
@@ -73,7 +73,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,7 +94,7 @@ final class ClientApi {
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
   private final @Nullable DnsServer dns;
-  private final AtomicInteger catalogueStreams = new AtomicInteger();
+  private final RegistryParts registry;
   private final Traffic traffic;
   private final Assets consoleFiles;
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
@@ -134,11 +133,14 @@ final class ClientApi {
     NodeConfig.Logs.Slow slow = core.config().logs().slow();
     ServiceStats serviceStats =
         new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs(), activity::slow));
-    this.traffic = new Traffic(serviceStats, grpcStats);
+    this.traffic = new Traffic(serviceStats, grpcStats, () -> System.nanoTime() - startedNs);
+    traffic.sampleOn(background.loop());
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
     this.services = factory(memory, logins, serviceStats);
     this.administration = administration(logins);
+    this.registry =
+        new RegistryParts(core, catalogue, services, logins, () -> clusterParts().inquiries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop()));
     delays.add(LoopDelay.of("log", core.loops().log()));
@@ -151,7 +153,7 @@ final class ClientApi {
     StoreMetrics.registerScans(metrics, administration.scans().meter());
     WatchMetrics.register(metrics, hubs);
     LeaseMetrics.registerClock(metrics, background.leases().meter());
-    CatalogueMetrics.register(metrics, catalogue, catalogueStreams::get);
+
     ProcessMetrics.register(metrics, delays);
   }
 
@@ -166,9 +168,6 @@ final class ClientApi {
             new LearnerGuard(() -> consensus.view().members().isLearner(member.memberId())));
     ServiceFactory.Services own = services.services(hub, administration);
     EtcdRoutes.addAll(routes, own);
-    if (number == 0) {
-      services.startControlApplier(hub, own, catalogue.controlQueue());
-    }
     GrpcHandler grpc =
         new GrpcHandler(
             loop,
@@ -187,29 +186,28 @@ final class ClientApi {
     if (http.gateway()) {
       new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }
-    Supplier<CatalogueApi> catalogueApi =
-        () ->
-            new CatalogueApi(
-                loop,
-                new CatalogueApi.Shared(
-                    catalogue,
-                    readers,
-                    System::currentTimeMillis,
-                    call -> clusterParts().heldLeases().ask(call),
-                    catalogueStreams),
-                services.catalogueService(hub, own),
-                grpc.calls());
-    new CatalogueRoutes(loop, own.access(), core.config().catalogue().enabled(), catalogueApi)
+    CatalogueService access = services.catalogueService(hub, own);
+    new CatalogueRoutes(
+            loop,
+            own.access(),
+            registry.logins(),
+            core.config().catalogue().enabled(),
+            () ->
+                registry.handlers(loop, access, readers, clusterParts().heldLeases(), grpc.calls()))
         .addTo(router);
     if (http.console()) {
-      DnsRoutes names = new DnsRoutes(dns, catalogue, services.catalogueService(hub, own));
+      DnsRoutes names = new DnsRoutes(dns, catalogue, access);
       new Console(
               new Console.Parts(
-                  loop, member, consensus, own, readers, traffic, clusterParts(), names),
+                  loop, member, consensus, own, readers, traffic, clusterParts(), access, names),
               consoleFiles)
           .addTo(router);
     }
     pagesOf(loop, () -> true).addTo(router, http.console());
+  }
+
+  RegistryParts registry() {
+    return registry;
   }
 
   /** Builds the handler of the metrics URLs. */
@@ -246,8 +244,10 @@ final class ClientApi {
   private ClusterParts newClusterParts() {
     ServiceFactory.Core own = services.core(core.loops().peer());
     MemberStorage storage = core.storage();
+    Inquiries inquiries = new Inquiries(member.memberId(), own.access(), core.network()::inquire);
+    registry.verticle().addTo(inquiries);
     return new ClusterParts(
-        new Inquiries(member.memberId(), own.access(), core.network()::inquire),
+        inquiries,
         new MemberFigures(
             member,
             consensus,
@@ -262,6 +262,7 @@ final class ClientApi {
             traffic,
             () -> System.nanoTime() - startedNs),
         activity,
+        new ServiceWatchers(hubs, catalogue.sources()),
         services.maintenanceService(own, administration),
         consensus,
         leases);

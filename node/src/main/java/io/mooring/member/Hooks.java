@@ -17,8 +17,8 @@ public interface Hooks {
   /** Called first on the threads that start and stop the member, which create all its others. */
   default void threadBegins() {}
 
-  /** Returns the clock by which tokens expire. */
-  default LongSupplier tokenClock(LongSupplier real, TimeUnit unit) {
+  /** Returns the clock by which tokens expire, and that of the catalogue. */
+  default LongSupplier clock(LongSupplier real, TimeUnit unit) {
     return real;
   }
 

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
  *   event loop    peer URLs: requests and snapshots       {@code ClusterNetwork}
  *   event loop    lease clock and other periodic tasks    {@link LeaseVerticle}
  *   event loops   clients, one loop for each processor    ClientVerticle
+ *   event loop    health checks, if probes are on         RegistryVerticle
  *   log           writes and syncs the log
  *   log-files     prepares and deletes segments of the log
  *   apply         runs the state machine and commits to the engine
@@ -106,8 +107,9 @@ public final class Loops {
    * Creates Vert.x and starts the threads.
    *
    * @param connections decides about each connection that is accepted
+   * @param probes whether health checks need a loop of their own
    */
-  static Loops start(ClientConnections connections, Host host, FatalHandler fatal) {
+  static Loops start(ClientConnections connections, boolean probes, Host host, FatalHandler fatal) {
     int clientLoops = host.resources().processors();
     ConnectionAcceptor acceptor =
         new ConnectionAcceptor(connections, HandshakeLimit.ofProcessors(host.resources()));
@@ -115,8 +117,8 @@ public final class Loops {
         Vertx.builder()
             .with(
                 VertxLoop.options()
-                    // Peers and the caller, Raft, leases, clients.
-                    .setEventLoopPoolSize(clientLoops + 3)
+                    // Peers and the caller, Raft, leases, clients, probes.
+                    .setEventLoopPoolSize(clientLoops + (probes ? 4 : 3))
                     .setWorkerPoolSize(2)
                     .setInternalBlockingPoolSize(2)
                     .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)

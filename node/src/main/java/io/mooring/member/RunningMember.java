@@ -16,6 +16,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
+import io.mooring.health.RegistryVerticle;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.machine.Outcome;
 import io.mooring.member.bootstrap.ClusterProbe;
@@ -71,7 +72,8 @@ import org.slf4j.LoggerFactory;
  *   <li>the member publishes its name and client URLs to the cluster;
  *   <li>the lease clock and the other {@link BackgroundTasks} start;
  *   <li>the member answers requests of other members to the leader;
- *   <li>{@link ClientServer}: it listens for clients.
+ *   <li>{@link ClientServer}: it listens for clients;
+ *   <li>{@link RegistryVerticle}: it applies control keys, and runs health checks.
  * </ol>
  */
 public final class RunningMember implements AutoCloseable {
@@ -92,6 +94,7 @@ public final class RunningMember implements AutoCloseable {
   // Set by serve.
   private @Nullable BackgroundTasks tasks;
   private @Nullable DnsServer dns;
+  private @Nullable RegistryVerticle registry;
   private List<Integer> clientPorts = List.of();
 
   private boolean closed;
@@ -138,7 +141,10 @@ public final class RunningMember implements AutoCloseable {
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     Loops loops =
         Loops.start(
-            new ClientConnections(connectionSettings(config, host.resources())), host, fatal);
+            new ClientConnections(connectionSettings(config, host.resources())),
+            !config.catalogue().probedNetworks().isEmpty(),
+            host,
+            fatal);
     SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     MemberStorage storage = null;
     MemberCore core;
@@ -220,6 +226,8 @@ public final class RunningMember implements AutoCloseable {
     closeLater("closing the client listeners", clients::stop);
     loops.connections().limit(clients.ports(), core.resources());
     clientPorts = clients.ports();
+    registry = api.registry().verticle();
+    parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
   }
 
   private void closeLater(String closing, Supplier<Future<?>> close) {
@@ -231,7 +239,7 @@ public final class RunningMember implements AutoCloseable {
     return new Catalogue(
         new Catalogue.Settings(settings.sources(), settings.maxBytes(core.resources())),
         core.apply()::view,
-        System::currentTimeMillis,
+        core.hooks().clock(System::currentTimeMillis, TimeUnit.MILLISECONDS),
         core.threadPrefix() + "catalogue");
   }
 
@@ -262,8 +270,8 @@ public final class RunningMember implements AutoCloseable {
   private Logins startLogins(@Nullable JwtKeys tokenKeys, LongSupplier nowNs) {
     Logins.Clocks clocks =
         new Logins.Clocks(
-            core.hooks().tokenClock(nowNs, TimeUnit.NANOSECONDS),
-            core.hooks().tokenClock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS));
+            core.hooks().clock(nowNs, TimeUnit.NANOSECONDS),
+            core.hooks().clock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS));
     Logins logins =
         Logins.start(
             config.auth(), tokenKeys, core.resources(), core.raft(), readers, clocks, core.fatal());
@@ -359,9 +367,14 @@ public final class RunningMember implements AutoCloseable {
     return dns;
   }
 
-  /** See {@link BackgroundTasks#skip}. */
+  /** As {@link BackgroundTasks#skip}, and also for health checks. */
   public Future<Boolean> skip(long ns) {
-    return Check.present(tasks, "not started").skip(ns);
+    RegistryVerticle checks = Check.present(registry, "not started");
+    Loop caller = loops.caller();
+    return checks
+        .skip(caller, ns)
+        .compose(probed -> Check.present(tasks, "not started").skip(ns))
+        .compose(led -> led ? checks.settled(caller).map(true) : Future.succeededFuture(false));
   }
 
   /** Returns whether the member is deleting very many keys. */

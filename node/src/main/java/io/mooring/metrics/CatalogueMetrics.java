@@ -1,6 +1,13 @@
 package io.mooring.metrics;
 
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Problem;
+import io.mooring.catalogue.Selection;
+import io.mooring.client.internal.Namespace;
+import io.mooring.health.CheckMeter;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.IntSupplier;
 
 /** The catalogue of services. No series has a service's name, of which there may be very many. */
@@ -46,5 +53,45 @@ public final class CatalogueMetrics {
         PREFIX + "reloads_total",
         "Full reads: at the start, and after a snapshot, a large delete or a full queue.",
         catalogue::reloads);
+    metrics.gauges(
+        PREFIX + "problems",
+        "Services that are unavailable, degraded, or have vanished in the last 15 minutes.",
+        new String[] {"registry_namespace", "problem"},
+        series -> showProblems(catalogue, series));
+  }
+
+  /** Only the default namespace has series without a problem, since namespaces come and go. */
+  private static void showProblems(Catalogue catalogue, Registrar.Series series) {
+    Map<List<String>, Integer> counts = new HashMap<>();
+    for (Problem.Kind kind : Problem.Kind.values()) {
+      counts.put(List.of(Namespace.DEFAULT.name(), kind.text()), 0);
+    }
+    for (Problem problem :
+        Problem.allOf(catalogue.view(), Selection.of(keys -> true), catalogue.unixMs())) {
+      counts.merge(
+          List.of(problem.service().namespace().name(), problem.kind().text()), 1, Integer::sum);
+    }
+    counts.forEach((labels, count) -> series.show(count, labels.toArray(String[]::new)));
+  }
+
+  /** Registers the metrics of health checks. */
+  public static void registerChecks(Registrar metrics, CheckMeter meter) {
+    metrics.counters(
+        "mooring_health_probes_total",
+        "Probes of instances while this member leads: passed, failed or skipped.",
+        new String[] {"result"},
+        series -> {
+          series.show(meter.passed(), "passed");
+          series.show(meter.failed(), "failed");
+          series.show(meter.skipped(), "skipped");
+        });
+    metrics.counter(
+        "mooring_health_probes_overruled_total",
+        "Probes that have failed on the leader, and passed on a second member.",
+        meter::overruled);
+    metrics.gauge(
+        "mooring_health_probe_delay_seconds",
+        "How long the oldest probe that is due has waited.",
+        () -> meter.delayNs() / 1e9);
   }
 }

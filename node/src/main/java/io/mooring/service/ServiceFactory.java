@@ -8,9 +8,8 @@ import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.Tokens;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.MemberInfo;
-import io.mooring.catalogue.ControlQueue;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.catalogue.control.ControlApplier;
+import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.diagnostics.Probes;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Loop;
@@ -39,6 +38,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wires the services of a member, for the real one, the simulator and the tests alike. Every client
@@ -217,9 +217,16 @@ public final class ServiceFactory {
         new LeaseClient(hub.loop(), leaderRouter, cluster.leases()));
   }
 
-  /** Starts the member's {@link ControlApplier} on the loop of a hub. */
-  public void startControlApplier(WatchHub hub, Services services, ControlQueue queue) {
-    new ControlApplier(hub.loop(), consensus, localClient(hub, services), queue).start();
+  /** Creates the registrar of a loop, with services of its own. */
+  public InstanceRegistrar registrar(Loop loop) {
+    Core core = core(loop);
+    return new InstanceRegistrar(
+        loop,
+        consensus,
+        core.access(),
+        localClient(null, core.access(), core.kv(), core.lease()),
+        new LeaseClient(loop, leaderRouter, cluster.leases()),
+        settings.minTtlSeconds());
   }
 
   private LocalClient localClient(WatchHub hub, Services services) {
@@ -227,7 +234,7 @@ public final class ServiceFactory {
   }
 
   private LocalClient localClient(
-      WatchHub hub, AccessControl access, KvService kv, LeaseService lease) {
+      @Nullable WatchHub hub, AccessControl access, KvService kv, LeaseService lease) {
     return new LocalClient(
         consensus,
         access,

@@ -20,6 +20,7 @@ import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import io.mooring.watch.ResponseMemory;
+import io.mooring.watch.WatchClient;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchSession;
 import io.mooring.watch.WatchSpec;
@@ -125,7 +126,7 @@ public final class WatchService {
   }
 
   /** One stream. It stays open when the client half-closes it, since the client still reads. */
-  private final class Stream implements RequestHandler<WatchRequest> {
+  private final class Stream implements RequestHandler<WatchRequest>, WatchClient {
 
     private final CallContext context;
     private final ReplyStream replies;
@@ -141,11 +142,22 @@ public final class WatchService {
       this.replies = replies;
       this.queue = queues.open(replies, this::drained);
       this.session = hub.open(queue);
+      session.setClient(this);
       replies.onDrain(this::drained);
       replies.onClose(this::closed);
       streams.add(this);
       scheduleCheck();
       LeaderWatchdog.begin(context, replies, consensus, bounds.leaderCheckNs());
+    }
+
+    @Override
+    public String address() {
+      return replies.clientAddress();
+    }
+
+    @Override
+    public String user() {
+      return user;
     }
 
     private void closed() {

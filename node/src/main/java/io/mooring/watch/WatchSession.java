@@ -26,6 +26,7 @@ public final class WatchSession {
   private long nextId;
   private Loop.@Nullable Timer progressTimer;
   private boolean closed;
+  private @Nullable WatchClient client;
 
   /** Progress requests that wait until the hub has reached {@link #progressRevision}. */
   private int progressRequestCount;
@@ -257,6 +258,15 @@ public final class WatchSession {
   /** Number of responses to requests that wait for the end of a large response. */
   public int deferredResponses() {
     return outbox.deferredCount();
+  }
+
+  /** Names the client of the stream; the member's own streams have none. */
+  public void setClient(WatchClient client) {
+    this.client = client;
+  }
+
+  @Nullable WatchClient client() {
+    return client;
   }
 
   Outbox outbox() {

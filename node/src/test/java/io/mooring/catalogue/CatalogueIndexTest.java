@@ -25,8 +25,9 @@ class CatalogueIndexTest {
     CatalogueView second = keys.put("/microservices/pay/k", "{'endpoints':['http://k']}").view();
 
     assertThat(instances(first)).containsExactly("cart h:1 UP", "pay 10.0.0.1:1 UP");
-    assertThat(second.service("cart")).isSameAs(first.service("cart"));
-    Service pay = second.service("pay");
+    assertThat(second.service(ServiceName.of("cart")))
+        .isSameAs(first.service(ServiceName.of("cart")));
+    Service pay = second.service(ServiceName.of("pay"));
     assertThat(pay.tally().layouts()).containsExactly(Layout.MOORING, Layout.KRATOS);
     assertThat(pay.upInstances()).extracting(Instance::port).containsExactly(80, 1);
     assertThat(pay.upInstances(KeyRange.ofPrefix(ByteString.copyFromUtf8("/services/"))))
@@ -34,7 +35,7 @@ class CatalogueIndexTest {
         .containsExactly(new byte[] {10, 0, 0, 1});
 
     CatalogueView third = keys.delete("/services/cart/h:1").view();
-    assertThat(third.service("cart")).isNull();
+    assertThat(third.service(ServiceName.of("cart"))).isNull();
   }
 
   @Test
@@ -52,19 +53,20 @@ class CatalogueIndexTest {
   void aControlKeyHoldsForItsIdUnderAnyPrefixAndForALaterInstance() {
     Keys keys = new Keys(new Source(Layout.GO_ZERO, "/rpc/"));
     keys.register("pay", "h:1").register("pay", "h:2").put("/rpc/pay/11", "h:1");
-    keys.put(Control.keyOf("pay", "h:1"), DRAIN).put(Control.keyOf("pay", "h:2"), "{'weight':'7'}");
+    keys.put(Keys.control("pay", "h:1"), DRAIN).put(Keys.control("pay", "h:2"), "{'weight':'7'}");
     // go-zero has a new key with each lease.
     keys.delete("/rpc/pay/11").put("/rpc/pay/12", "h:1");
 
     assertThat(instances(keys.view()))
         .containsExactly("pay h:1 DRAINED", "pay h:1 DRAINED", "pay h:2 UP");
-    assertThat(keys.view().service("pay").tally().with(Status.DRAINED)).isEqualTo(2);
-    assertThat(keys.view().service("pay").upInstances())
+    assertThat(keys.view().service(ServiceName.of("pay")).tally().with(Status.DRAINED))
+        .isEqualTo(2);
+    assertThat(keys.view().service(ServiceName.of("pay")).upInstances())
         .extracting(Instance::weight)
         .containsExactly(7);
 
-    keys.delete(Control.keyOf("pay", "h:1")).put(Control.keyOf("pay", "h:2"), "broken");
-    assertThat(keys.view().service("pay").upInstances())
+    keys.delete(Keys.control("pay", "h:1")).put(Keys.control("pay", "h:2"), "broken");
+    assertThat(keys.view().service(ServiceName.of("pay")).upInstances())
         .extracting(Instance::weight)
         .containsExactly(100, 100, 100);
   }
@@ -104,7 +106,7 @@ class CatalogueIndexTest {
     for (int i = 0; i < 500; i++) {
       keys.register("pay", "h:" + i);
     }
-    CatalogueView full = keys.put(Control.keyOf("pay", "h:0"), DRAIN).view();
+    CatalogueView full = keys.put(Keys.control("pay", "h:0"), DRAIN).view();
 
     assertThat(full.incomplete()).isTrue();
     assertThat(full.bytes()).isLessThanOrEqualTo(64 << 10);
@@ -113,9 +115,9 @@ class CatalogueIndexTest {
     for (int i = 0; i < 500; i++) {
       keys.delete("/services/junk/" + i).delete("/services/pay/h:" + i);
     }
-    assertThat(keys.delete(Control.keyOf("pay", "h:0")).view().bytes())
-        .as("only the history is left")
-        .isLessThanOrEqualTo(4 << 10);
+    assertThat(keys.delete(Keys.control("pay", "h:0")).view().bytes())
+        .as("only the history and the last departure are left")
+        .isLessThanOrEqualTo(6 << 10);
   }
 
   @Test
@@ -124,7 +126,7 @@ class CatalogueIndexTest {
     Keys keys =
         new Keys()
             .put("/services/a/b", "{'Addr':'h:1','Metadata':{'a':'k','k':'" + value + "','z':''}}");
-    Instance instance = keys.view().service("a").upInstances().get(0);
+    Instance instance = keys.view().service(ServiceName.of("a")).upInstances().get(0);
 
     assertThat(instance.metadata()).isEqualTo(Map.of("a", "k", "k", value, "z", ""));
     assertThat(instance.hasMetadata(bytes("k"), bytes(value))).isTrue();

@@ -129,13 +129,13 @@ class CatalogueTest {
       register(member, "stays");
       register(member, "leaves");
       put(member, "/services/pay/junk", "?");
-      put(member, Control.keyOf("pay", "stays"), "{\"drain\":true}");
+      put(member, Keys.control("pay", "stays"), "{\"drain\":true}");
       member.run();
     }
     long known = current().history().end();
     delete(leader, "/services/pay/leaves");
     delete(leader, "/services/pay/junk");
-    delete(leader, Control.PREFIX);
+    delete(leader, Source.CONTROL.prefix());
     register(leader, "arrives");
     leader.run();
 

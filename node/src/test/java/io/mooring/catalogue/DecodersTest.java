@@ -265,8 +265,10 @@ class DecodersTest {
             skipped(
                 "/services/a/b", "{'Addr':'h:1','Metadata':{'a':'" + "x".repeat(40_000) + "'}}"))
         .contains("too large");
-    assertThat(skipped(Control.PREFIX + "a/b", "{'drain':'yes'}")).contains("true or false");
-    assertThat(skipped(Control.PREFIX + "a/b", "{'drain':true,'weight':0}")).contains("at least 1");
+    assertThat(skipped(Source.CONTROL.prefix() + "a/b", "{'drain':'yes'}"))
+        .contains("true or false");
+    assertThat(skipped(Source.CONTROL.prefix() + "a/b", "{'drain':true,'weight':0}"))
+        .contains("at least 1");
 
     Keys binary = keys();
     binary.index.put("/services/a/\u00ff".getBytes(StandardCharsets.ISO_8859_1), new byte[0], 0, 2);

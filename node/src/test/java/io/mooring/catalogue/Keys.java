@@ -28,6 +28,10 @@ final class Keys {
     return text.getBytes(UTF_8);
   }
 
+  static String control(String service, String id) {
+    return new InstanceName(ServiceName.of(service), id).controlKey();
+  }
+
   /** Returns a value as the Java client writes it. */
   static String own(String name, String address, String more) {
     return "{'id':'%2$s','name':'%1$s','version':'1.4.2','metadata':{'weight':'100','zone':'eu-1'},"

@@ -75,6 +75,9 @@ class ConsoleAccessTest {
           new Row("POST locks/one", Who.USER, "name=aw%3D%3D"),
           // Services
           new Row("GET dns", Who.USER, "service=pay"),
+          new Row("GET members/traffic", Who.USER, ""),
+          new Row("GET watchers", Who.KEYS, "service=pay"),
+          new Row("POST documents/check", Who.USER, "format=yaml&text=a"),
           // The shell
           new Row("GET session", Who.ANYONE, ""));
 

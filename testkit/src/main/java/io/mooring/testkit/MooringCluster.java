@@ -110,9 +110,9 @@ public final class MooringCluster implements AutoCloseable {
   }
 
   /**
-   * Lets time pass at once for leases, auth tokens and automatic compaction. Returns when the
-   * leases that ran out are gone, with their keys, on all members of the majority. The others learn
-   * it when they are back.
+   * Lets time pass at once for leases, health checks, auth tokens and automatic compaction. Returns
+   * when the leases that ran out are gone, with their keys, and the checks that were due have set
+   * their statuses, on all members of the majority. The others learn it when they are back.
    *
    * <p>Clients get no chance to renew in that time, so a lease that is being kept alive expires
    * too, if its TTL is shorter. Elections and the timeouts of requests go by the real clock.
@@ -327,6 +327,14 @@ public final class MooringCluster implements AutoCloseable {
      */
     public Builder dns() {
       return flag("listen-dns", "127.0.0.1:0");
+    }
+
+    /**
+     * Lets the members probe instances on the loopback addresses, such as the servers of a test.
+     * {@link MooringCluster#advance} runs the probes that become due.
+     */
+    public Builder healthChecks() {
+      return flag("health-check-networks", "127.0.0.0/8,::1");
     }
 
     /**

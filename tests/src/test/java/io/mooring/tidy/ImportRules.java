@@ -47,11 +47,12 @@ final class ImportRules {
       # serving clients
       console   net.catalogue
       net.web
+      health
       net.http   net.gateway   net.dns
       net.grpc
       service
       catalogue.control
-      diagnostics   service.leader   service.local
+      diagnostics   service.inquiry   service.leader   service.local
       service.call
       admission   auth   backup   background   watch
       config   read

@@ -86,7 +86,7 @@ interface Operation {
                   + "; there are put, get, get-serializable, range-N, range-N-paged,"
                   + " range-N-streamed, range-N-counted, txn, delete, lease, renew and"
                   + " renew-each, and the loads watch, catch-up, purge, registry, catalogue, cold,"
-                  + " failover, restart and size, which cannot be part of a mix");
+                  + " checks, failover, restart and size, which cannot be part of a mix");
     };
   }
 }

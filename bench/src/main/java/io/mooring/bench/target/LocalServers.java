@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -67,6 +68,11 @@ public final class LocalServers implements Target {
    * @throws IOException when the program cannot be started
    */
   public synchronized void start(int count) throws IOException {
+    start(Collections.nCopies(count, List.of()));
+  }
+
+  private void start(List<List<String>> flagsByMember) throws IOException {
+    int count = flagsByMember.size();
     checkOpen();
     Files.createDirectory(directory);
     int[] ports = freePorts(2 * count);
@@ -77,6 +83,7 @@ public final class LocalServers implements Target {
     }
     for (int i = 0; i < count; i++) {
       members.add(member(name + (i + 1), ports[2 * i], ports[2 * i + 1], cluster.toString()));
+      members.get(i).command.addAll(flagsByMember.get(i));
     }
     for (int i = 0; i < count; i++) {
       startMember(i);
@@ -89,16 +96,18 @@ public final class LocalServers implements Target {
    *
    * @param suffix for its name and its directory
    */
-  public synchronized LocalServers startVariant(String suffix, List<String> flags)
+  public LocalServers startVariant(String suffix, List<String> flags) throws IOException {
+    return startCluster(suffix, List.of(flags));
+  }
+
+  /** Like {@link #startVariant}, for a cluster whose members each have their further flags. */
+  public synchronized LocalServers startCluster(String suffix, List<List<String>> flagsByMember)
       throws IOException {
     checkOpen();
     LocalServers variant =
-        new LocalServers(
-            name + "-" + suffix,
-            Stream.concat(program.stream(), flags.stream()).toList(),
-            directory.resolve(suffix));
+        new LocalServers(name + "-" + suffix, program, directory.resolve(suffix));
     variants.add(variant);
-    variant.start(1);
+    variant.start(flagsByMember);
     return variant;
   }
 

@@ -57,7 +57,11 @@ final class Demo implements AutoCloseable {
             directory.path(),
             wanted.engines(),
             wanted.portOffset(),
-            Stream.concat(Stream.of("--log-level=error"), wanted.flags().stream()).toList());
+            Stream.concat(
+                    Stream.of(
+                        "--log-level=error", "--auto-compaction-retention=10m", Databases.FLAG),
+                    wanted.flags().stream())
+                .toList());
     MemberConfigs configs;
     try {
       configs = MemberConfigs.of(cluster, Map.of());
@@ -105,6 +109,7 @@ final class Demo implements AutoCloseable {
     configs.dnsAddresses().ifPresent(addresses -> out.printf("Its DNS: %s%n%n", addresses));
     out.println(command("status"));
     out.println(command("services"));
+    out.println(command("services --namespace test"));
     out.println(command("watch --prefix /services/"));
     out.println();
     out.println("For etcdctl:");

@@ -14,7 +14,8 @@ import picocli.CommandLine.Mixin;
     description = {
       "Runs a cluster inside one process, with a service registry in use.",
       "",
-      "Its services keep their leases alive, come and go. Clients connect to 2379, 22379, 32379 ..."
+      "Its services come and go, a checked database fails now and then, and jobs share a lock."
+          + " Clients connect to 2379, 22379, 32379 ..."
           + " Ctrl-C ends it and deletes its data."
     })
 public final class DemoCommand implements Command {

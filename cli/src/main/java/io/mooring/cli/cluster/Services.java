@@ -1,6 +1,7 @@
 package io.mooring.cli.cluster;
 
-import io.mooring.catalogue.Control;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
@@ -24,19 +25,22 @@ import java.util.stream.IntStream;
  */
 final class Services implements AutoCloseable {
 
-  private static final List<String> NAMES =
-      List.of("cart", "catalog", "checkout", "payment", "search");
+  static final List<String> NAMES = List.of("cart", "catalog", "checkout", "payment", "search");
   private static final List<String> TEAMS =
       List.of("shop", "shop", "orders", "billing", "discovery");
   private static final int INSTANCES = 2 * NAMES.size();
   private static final long CHANGE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final RemoteCluster cluster;
+  private final Shop shop;
+  private final Databases databases;
   private final Queue<Registration> registrations = new ConcurrentLinkedQueue<>();
 
   /** Prepares the services for members with these URLs, separated by commas. */
   Services(String endpoints) {
     cluster = new RemoteCluster(Map.of("endpoints", endpoints), Duration.ofSeconds(30));
+    shop = new Shop(endpoints);
+    databases = new Databases(cluster);
   }
 
   /** Registers the first instances. Blocks. */
@@ -46,12 +50,17 @@ final class Services implements AutoCloseable {
     first.forEach(registering -> registrations.add(cluster.await(registering)));
     registerDrained();
     registerForeign(cluster.await(cluster.client().openSession(Duration.ofSeconds(30))).leaseId());
+    databases.start();
+    shop.start();
     replaceOldestLater(INSTANCES);
   }
 
   private void registerDrained() {
     String drain = "{\"drain\":true,\"by\":\"ana\",\"reason\":\"slow disk\"}";
-    cluster.await(cluster.client().put(Control.keyOf("payment", "10.0.1.9:8080"), drain));
+    cluster.await(
+        cluster
+            .client()
+            .put(new InstanceName(ServiceName.of("payment"), "10.0.1.9:8080").controlKey(), drain));
     cluster.await(cluster.client().registry().register(instance(3, "10.0.1.9")));
   }
 
@@ -123,6 +132,8 @@ final class Services implements AutoCloseable {
 
   @Override
   public void close() {
+    shop.close();
+    databases.close();
     cluster.close();
   }
 }

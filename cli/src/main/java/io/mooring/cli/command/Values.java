@@ -1,6 +1,7 @@
 package io.mooring.cli.command;
 
 import io.mooring.client.Bytes;
+import io.mooring.client.internal.Namespace;
 import io.mooring.config.GoDuration;
 import java.time.Duration;
 import java.util.Locale;
@@ -31,6 +32,15 @@ public final class Values {
       throw UsageException.invalid(name, text, "must be a positive duration, such as 30s or 5m");
     }
     return Duration.ofNanos(nanos);
+  }
+
+  /** Reads the name of a namespace. */
+  public static Namespace namespace(String text) {
+    if (!Namespace.isName(text)) {
+      throw UsageException.invalid(
+          "namespace", text, "must be 1 to 63 small letters, digits and inner hyphens");
+    }
+    return new Namespace(text);
   }
 
   /** Returns an argument as UTF-8, unless the JVM has replaced bytes that it could not decode. */

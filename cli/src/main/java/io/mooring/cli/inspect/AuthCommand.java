@@ -5,6 +5,6 @@ import picocli.CommandLine;
 /** The group {@code mooring auth}. */
 @CommandLine.Command(
     name = "auth",
-    description = "Explains the permissions of a cluster.",
-    subcommands = WhoCanCommand.class)
+    description = "Explains the permissions of a cluster, and makes roles for namespaces.",
+    subcommands = {WhoCanCommand.class, NamespaceRoleCommand.class})
 public final class AuthCommand {}

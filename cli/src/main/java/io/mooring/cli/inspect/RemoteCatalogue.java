@@ -2,6 +2,7 @@ package io.mooring.cli.inspect;
 
 import io.mooring.catalogue.CatalogueIndex;
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Source;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
@@ -10,6 +11,7 @@ import io.mooring.client.GetResult;
 import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringException;
+import io.mooring.client.internal.Namespace;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,12 +34,17 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
    * @throws MooringException also if the user may read none of the prefixes
    */
   static RemoteCatalogue read(
-      RemoteCluster cluster, List<Source> sources, @Nullable String service) {
-    CatalogueIndex index = new CatalogueIndex(sources, Long.MAX_VALUE);
+      RemoteCluster cluster, List<Source> all, Namespace namespace, @Nullable String service) {
+    CatalogueIndex index = new CatalogueIndex(all, Long.MAX_VALUE);
+    List<Source> sources =
+        all.stream().filter(it -> it.isIn(namespace) && !it.equals(Source.ALIVE)).toList();
     List<String> denied = new ArrayList<>();
     long revision = 0;
     for (Source source : sources) {
-      String prefix = service == null ? source.prefix() : source.prefixOf(service);
+      String prefix =
+          service == null
+              ? namespace.root() + source.prefix()
+              : source.prefixOf(new ServiceName(namespace, service));
       try {
         revision = read(cluster.client().blocking(), KeyRange.prefix(prefix), revision, index);
       } catch (MooringException e) {

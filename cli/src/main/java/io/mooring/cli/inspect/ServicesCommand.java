@@ -1,11 +1,13 @@
 package io.mooring.cli.inspect;
 
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.Source;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.NamespaceOption;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
 import io.mooring.cli.command.UsageException;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -45,6 +48,8 @@ public final class ServicesCommand extends ClientCommand {
       description = "further LAYOUT=PREFIX, such as go-zero=user.rpc [those of the member]")
   private @Nullable String prefixes;
 
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
   /** An instance with the name of its service. */
   private record Row(String service, Instance instance) {}
 
@@ -55,10 +60,10 @@ public final class ServicesCommand extends ClientCommand {
     }
     Optional<List<String>> added =
         prefixes == null
-            ? MemberPrefixes.ask(cluster)
+            ? CatalogueHttp.prefixes(cluster)
             : Optional.of(Stream.of(prefixes.split(",", -1)).filter(it -> !it.isEmpty()).toList());
     RemoteCatalogue catalogue =
-        RemoteCatalogue.read(cluster, sources(added.orElse(List.of())), name);
+        RemoteCatalogue.read(cluster, sources(added.orElse(List.of())), namespace.get(), name);
     if (added.isEmpty()) {
       invocation
           .err()
@@ -104,7 +109,7 @@ public final class ServicesCommand extends ClientCommand {
 
   private List<Row> rows(CatalogueView view) {
     List<Row> rows = new ArrayList<>();
-    for (var services = view.services().cursor(); services.next(); ) {
+    for (var services = view.servicesIn(namespace.get()); services.next(); ) {
       Service service = services.value();
       if (name == null || name.equals(service.name())) {
         for (var instances = service.instances().cursor(); instances.next(); ) {
@@ -121,11 +126,21 @@ public final class ServicesCommand extends ClientCommand {
     return List.of(
         row.service,
         instance.id(),
-        instance.status().name(),
+        status(instance),
         String.join(",", instance.urls()),
         instance.version(),
         instance.metadata().getOrDefault("zone", ""),
         Integer.toString(instance.weight()));
+  }
+
+  private static String status(Instance instance) {
+    return instance.status()
+        + instance.checks().stream()
+            .filter(
+                check -> check.state() == HealthCheck.State.CRITICAL && !check.reason().isEmpty())
+            .map(check -> " (" + check.reason() + ")")
+            .findFirst()
+            .orElse("");
   }
 
   private static JsonObject object(Row row) {

@@ -76,14 +76,30 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
    * fields of other tools, stay. A malformed value, which nobody obeys, is replaced.
    */
   public static String drained(String value, String by, String reason, String time) {
-    JsonObject json;
+    return wellFormed(value)
+        .put(DRAIN, true)
+        .put("by", by)
+        .put("reason", reason)
+        .put("time", time)
+        .encode();
+  }
+
+  /** Like {@link #drained}, for a weight; 0 removes it. */
+  public static String weighted(String value, int weight) {
+    JsonObject json = wellFormed(value).put(WEIGHT, weight);
+    if (weight == 0) {
+      json.remove(WEIGHT);
+    }
+    return json.isEmpty() ? "" : json.encode();
+  }
+
+  private static JsonObject wellFormed(String value) {
     try {
       var unused = parse(value);
-      json = object(value);
+      return object(value);
     } catch (IllegalArgumentException e) {
-      json = new JsonObject();
+      return new JsonObject();
     }
-    return json.put(DRAIN, true).put("by", by).put("reason", reason).put("time", time).encode();
   }
 
   /** Reverses {@link #drained}. A value that drains nothing is returned as it is. */

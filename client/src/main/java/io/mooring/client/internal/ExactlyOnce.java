@@ -74,7 +74,7 @@ public final class ExactlyOnce {
   }
 
   private void checkSparesSlots(RequestOp op) {
-    ByteString prefix = transport.settings.slotPrefix;
+    ByteString prefix = transport.settings.slotPrefix();
     DeleteRangeRequest delete = op.getRequestDeleteRange();
     if (!delete.getRangeEnd().isEmpty()
         && new Replay.Span(delete.getKey(), delete.getRangeEnd()).contains(prefix)) {

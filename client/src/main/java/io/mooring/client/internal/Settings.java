@@ -30,7 +30,11 @@ public final class Settings implements Cloneable {
   public String password = "";
   public @Nullable TlsSource tls;
   public long sessionTtlSeconds = 15;
-  public ByteString slotPrefix = ByteString.copyFromUtf8("/mooring/clients/");
+  public Namespace namespace = Namespace.DEFAULT;
+
+  /** Null for that of the namespace. */
+  public @Nullable ByteString slotPrefix;
+
   public int maxPendingCalls = 65_536;
   public int maxResponseBytes = 64 << 20;
   public @Nullable Executor executor;
@@ -54,6 +58,11 @@ public final class Settings implements Cloneable {
   public long watchBufferBytes = 4 << 20;
 
   public long allWatchBuffersBytes = 32 << 20;
+
+  /** Returns where exactly-once writes keep their keys. */
+  ByteString slotPrefix() {
+    return slotPrefix != null ? slotPrefix : ByteString.copyFromUtf8(namespace.clients());
+  }
 
   /** Returns an independent copy. */
   public Settings copy() {

@@ -102,7 +102,7 @@ final class Slots {
         return idle.pop();
       }
       String name = Long.toHexString(lease.id()) + "/" + created++;
-      return new Slot(this, transport.settings.slotPrefix.concat(ByteString.copyFromUtf8(name)));
+      return new Slot(this, transport.settings.slotPrefix().concat(ByteString.copyFromUtf8(name)));
     }
 
     void onReturned() {

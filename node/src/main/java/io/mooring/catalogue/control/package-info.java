@@ -1,8 +1,8 @@
 /**
  * What the catalogue needs of the member's services: the permissions of a caller, the time of
- * leases, and the writes that drain an instance or change its weight.
+ * leases, and the writes of instances and their control keys.
  *
- * <p>It runs on client loops, and writes only through the KV service.
+ * <p>It runs on event loops, and writes only through the KV service.
  *
  * <p>Internal: not a supported API.
  */

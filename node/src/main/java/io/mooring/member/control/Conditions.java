@@ -68,7 +68,7 @@ final class Conditions implements Hooks {
   }
 
   @Override
-  public LongSupplier tokenClock(LongSupplier real, TimeUnit unit) {
+  public LongSupplier clock(LongSupplier real, TimeUnit unit) {
     return () -> real.getAsLong() + unit.convert(aheadNs.get(), TimeUnit.NANOSECONDS);
   }
 

@@ -2,6 +2,7 @@ package io.mooring.member.listeners;
 
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Urls;
 import io.netty.util.NetUtil;
 import io.vertx.core.net.SocketAddress;
@@ -17,9 +18,12 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Turns listen URLs into addresses, and checks them before the data directory is touched. */
@@ -47,6 +51,22 @@ public final class ListenAddresses {
       groups.computeIfAbsent(key, any -> new ArrayList<>()).add(url);
     }
     return List.copyOf(groups.values());
+  }
+
+  /** Returns all ports that a member listens on. */
+  public static Set<Integer> ports(NodeConfig config) {
+    Urls urls = config.urls();
+    Set<Integer> ports = new HashSet<>();
+    Stream.of(urls.listenClient(), urls.listenHttp(), urls.listenPeer(), urls.listenMetrics())
+        .flatMap(List::stream)
+        .map(ListenAddresses::of)
+        .filter(SocketAddress::isInetSocket)
+        .forEach(address -> ports.add(address.port()));
+    InetSocketAddress dns = config.dns().listen();
+    if (dns != null) {
+      ports.add(dns.getPort());
+    }
+    return ports;
   }
 
   private static List<URI> onePerAddress(List<URI> urls) {

@@ -1,21 +1,10 @@
 package io.mooring.net.catalogue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.error.TransportError;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
-import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Control;
-import io.mooring.catalogue.Instance;
-import io.mooring.catalogue.Selection;
-import io.mooring.catalogue.Service;
 import io.mooring.catalogue.Source;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.catalogue.control.CatalogueService.Reader;
-import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.web.Arguments;
@@ -27,17 +16,13 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import it.unimi.dsi.fastutil.longs.LongOpenHashSet;
 import it.unimi.dsi.fastutil.longs.LongSet;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +42,6 @@ public final class CatalogueApi {
   public record Shared(
       Catalogue catalogue,
       ReaderPool readers,
-      LongSupplier unixMs,
       Function<CallContext, Future<long[]>> heldLeases,
       AtomicInteger streams) {}
 
@@ -90,6 +74,18 @@ public final class CatalogueApi {
 
   Future<Buffer> list(CallContext context, Arguments arguments, Function<Lists, JsonObject> list) {
     return lists(context, arguments).compose(lists -> offLoop(() -> encode(list.apply(lists))));
+  }
+
+  Future<Buffer> problems(CallContext context, Arguments arguments) {
+    return list(context, arguments, lists -> lists.problems(catalogue.unixMs()));
+  }
+
+  Future<Buffer> namespaces(CallContext context, Arguments arguments) {
+    return list(context, arguments, lists -> lists.namespaces(catalogue.unixMs()));
+  }
+
+  Future<Buffer> prometheus(CallContext context, Arguments arguments) {
+    return lists(context, arguments).compose(lists -> offLoop(lists::prometheusTargets));
   }
 
   private Future<Lists> lists(CallContext context, Arguments arguments) {
@@ -218,111 +214,5 @@ public final class CatalogueApi {
             streams.forEach(ChangeStream::schedule);
           });
     }
-  }
-
-  // Control keys.
-
-  Future<Buffer> drain(CallContext context, Arguments arguments) {
-    String key = controlKey(arguments);
-    String reason = Objects.requireNonNullElse(arguments.optional("reason"), "");
-    String claimed = Objects.requireNonNullElse(arguments.optional("by"), "");
-    String time =
-        Instant.ofEpochMilli(shared.unixMs().getAsLong())
-            .truncatedTo(ChronoUnit.SECONDS)
-            .toString();
-    return service
-        .writer(context, key)
-        .compose(
-            caller -> {
-              String by = caller.user().isEmpty() ? claimed : caller.user();
-              return catalogue
-                  .current(loop)
-                  .map(view -> target(view, caller, arguments))
-                  .compose(
-                      instances ->
-                          service
-                              .edit(
-                                  context, key, old -> ControlValue.drained(old, by, reason, time))
-                              .compose(written -> control(caller, key))
-                              .map(answer -> withEffect(answer, instances).toBuffer()));
-            });
-  }
-
-  /** A drain of a mistyped id would seem to work, and the instance would keep its traffic. */
-  private static List<Instance> target(CatalogueView view, Reader caller, Arguments arguments) {
-    String name = arguments.required("service");
-    String id = arguments.required("id");
-    Service found = view.service(name);
-    List<Instance> instances =
-        found == null
-            ? List.of()
-            : found.withId(id).stream().filter(Selection.of(caller::mayRead)::has).toList();
-    if (instances.isEmpty()) {
-      String text = "mooring: the service \"" + name + "\" has no instance \"" + id + "\"";
-      throw new TransportError(Code.NOT_FOUND, text).exception();
-    }
-    return instances;
-  }
-
-  private static JsonObject withEffect(JsonObject answer, List<Instance> instances) {
-    List<String> foreign =
-        instances.stream()
-            .filter(instance -> !instance.ownerObeys())
-            .map(instance -> instance.layout().text())
-            .distinct()
-            .toList();
-    answer.put("ownerObeys", foreign.isEmpty());
-    return foreign.isEmpty()
-        ? answer
-        : answer.put(
-            "warning",
-            "The instance is drained in this catalogue and in DNS only. Its key stays, so clients"
-                + " that read the keys, such as those of "
-                + String.join(" and ", foreign)
-                + ", still call it.");
-  }
-
-  Future<Buffer> undrain(CallContext context, Arguments arguments) {
-    String key = controlKey(arguments);
-    return service
-        .writer(context, key)
-        .compose(
-            caller ->
-                service
-                    .edit(context, key, ControlValue::undrained)
-                    .compose(written -> control(caller, key)))
-        .map(JsonObject::toBuffer);
-  }
-
-  Future<Buffer> deleteControl(CallContext context, Arguments arguments) {
-    String key = controlKey(arguments);
-    return service
-        .writer(context, key)
-        .compose(caller -> service.delete(context, key))
-        .map(deleted -> new JsonObject().put("deleted", deleted).toBuffer());
-  }
-
-  private Future<JsonObject> control(Reader caller, String key) {
-    return catalogue
-        .current(loop)
-        .map(
-            view -> {
-              Control control = view.controls().get(key.getBytes(UTF_8));
-              CatalogueJson json = new CatalogueJson(caller);
-              return CatalogueJson.header(view)
-                  .put(
-                      "control",
-                      control == null
-                          ? null
-                          : CatalogueJson.control(control, json.isOrphaned(view, control)));
-            });
-  }
-
-  private static String controlKey(Arguments arguments) {
-    String id = arguments.required("id");
-    if (id.contains("/")) {
-      throw Arguments.invalid("an id has no slash");
-    }
-    return Control.keyOf(arguments.required("service"), id);
   }
 }

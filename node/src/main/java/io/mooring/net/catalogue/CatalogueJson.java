@@ -8,9 +8,13 @@ import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Layout;
+import io.mooring.catalogue.Probe;
+import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Skipped;
 import io.mooring.catalogue.Status;
 import io.mooring.catalogue.Tally;
@@ -21,6 +25,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -61,11 +66,12 @@ final class CatalogueJson {
         .put("frameworks", new JsonArray(tally.layouts().stream().map(Layout::text).toList()));
   }
 
-  JsonObject instance(String service, Instance instance) {
+  JsonObject instance(ServiceName service, Instance instance) {
     Endpoint main = instance.endpoint();
     Control control = instance.control();
     return new JsonObject()
-        .put("service", service)
+        .put("namespace", service.namespace().name())
+        .put("service", service.name())
         .put("id", instance.id())
         .put("key", new String(instance.key(), UTF_8))
         .put("framework", instance.layout().text())
@@ -81,11 +87,57 @@ final class CatalogueJson {
         .put("modRevision", instance.modRevision())
         .put("lease", lease(instance.leaseId()))
         .put("ownerObeys", instance.ownerObeys())
+        .put("via", instance.origin().via().isEmpty() ? null : instance.origin().via())
+        .put("checks", new JsonArray(instance.checks().stream().map(CatalogueJson::check).toList()))
         .put("control", control != null && mayRead(control) ? control(control, false) : null);
   }
 
+  private static JsonObject check(HealthCheck check) {
+    Probe probe = check.probe();
+    return new JsonObject()
+        .put("id", check.id())
+        .put("url", probe == null ? null : probe.url())
+        .put("intervalMs", probe == null ? null : probe.intervalMs())
+        .put("ttlSeconds", check.ttlSeconds() == 0 ? null : check.ttlSeconds())
+        .put("status", check.state().text())
+        .put("reason", check.reason());
+  }
+
+  JsonObject problem(Problem problem) {
+    return service(problem.service().name(), problem.tally())
+        .put("problem", problem.kind().text())
+        .put("reason", reason(problem))
+        .put(
+            "time",
+            problem.unixMs() == 0 ? null : Instant.ofEpochMilli(problem.unixMs()).toString());
+  }
+
+  private String reason(Problem problem) {
+    Instance instance = problem.example();
+    if (problem.kind() == Problem.Kind.VANISHED) {
+      boolean ended =
+          instance.leaseId() != 0 && reader.view().leases().get(instance.leaseId()) == null;
+      return "the last instance, "
+          + instance.id()
+          + (ended ? ", is gone with its lease" : ", was removed");
+    }
+    Control control = instance.control();
+    String cause =
+        control != null && control.drain()
+            ? (mayRead(control) ? control.reason() : "")
+            : instance.checks().stream()
+                .filter(check -> check.state() == HealthCheck.State.CRITICAL)
+                .map(HealthCheck::reason)
+                .findFirst()
+                .orElse("");
+    return instance.id()
+        + " is "
+        + instance.status().name().toLowerCase(Locale.ROOT)
+        + (cause.isEmpty() ? "" : ": " + cause);
+  }
+
   private boolean mayRead(Control control) {
-    byte[] key = Control.keyOf(control.service(), control.id()).getBytes(UTF_8);
+    byte[] key = control.key().getBytes(UTF_8);
     return reader.mayRead(new KeyRange(key, null, true));
   }
 
@@ -121,9 +173,10 @@ final class CatalogueJson {
 
   static JsonObject control(Control control, boolean orphaned) {
     return new JsonObject()
-        .put("service", control.service())
+        .put("namespace", control.service().namespace().name())
+        .put("service", control.service().name())
         .put("id", control.id())
-        .put("key", Control.keyOf(control.service(), control.id()))
+        .put("key", control.key())
         .put("drain", control.drain())
         .put("weight", control.weight() == 0 ? null : control.weight())
         .put("by", control.by())

@@ -6,11 +6,15 @@ import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.gateway.JsonErrors;
+import io.mooring.net.grpc.CallMetadata;
+import io.mooring.net.http.BrowserGuard;
 import io.mooring.net.web.ApiCall;
 import io.mooring.net.web.Arguments;
 import io.mooring.net.web.WebApi;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -18,6 +22,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,18 +38,31 @@ public final class CatalogueRoutes extends WebApi {
   private static final WireError NOT_JSON =
       error(Code.INVALID_ARGUMENT, "a POST needs Content-Type: application/json");
 
+  private static final Set<String> NO_STRINGS = Set.of("endpoints", "weight", "metadata", "checks");
+
+  /** What serves the routes of a loop. */
+  public record Handlers(CatalogueApi lists, Controls controls, Registrations registrations) {}
+
   /** Every route, with the names of its arguments. */
   enum Route {
-    SERVICES("GET", "services", "search meta limit page"),
-    INSTANCES("GET", "instances", "service id search status meta held ttl limit page"),
-    CHANGES("GET", "changes", "service meta limit"),
-    WATCH("GET", "watch", "service meta revision cluster"),
-    CONTROLS("GET", "controls", "service orphaned limit page"),
-    SKIPPED("GET", "skipped", "limit page"),
+    NAMESPACES("GET", "namespaces", ""),
+    SERVICES("GET", "services", "namespace search meta limit page"),
+    INSTANCES("GET", "instances", "namespace service id search status meta held ttl limit page"),
+    PROBLEMS("GET", "problems", "namespace limit"),
+    CHANGES("GET", "changes", "namespace service meta limit"),
+    WATCH("GET", "watch", "namespace service meta revision cluster"),
+    CONTROLS("GET", "controls", "namespace service orphaned limit page"),
+    SKIPPED("GET", "skipped", "namespace limit page"),
     PREFIXES("GET", "prefixes", ""),
-    DRAIN("POST", "drain", "service id reason by"),
-    UNDRAIN("POST", "undrain", "service id"),
-    DELETE_CONTROL("DELETE", "controls", "service id");
+    PROMETHEUS("GET", "prometheus", "namespace service status meta"),
+    REGISTER(
+        "POST", "register", "namespace service id endpoints version weight metadata lease checks"),
+    RENEW("POST", "renew", "namespace service id check status reason"),
+    DEREGISTER("POST", "deregister", "namespace service id"),
+    DRAIN("POST", "drain", "namespace service id reason by"),
+    UNDRAIN("POST", "undrain", "namespace service id"),
+    WEIGHT("POST", "weight", "namespace service id weight"),
+    DELETE_CONTROL("DELETE", "controls", "namespace service id");
 
     final String method;
     final String path;
@@ -62,20 +80,28 @@ public final class CatalogueRoutes extends WebApi {
   }
 
   private final boolean enabled;
-  private final Supplier<CatalogueApi> newApi;
-  private @Nullable CatalogueApi api;
+  private final Loop loop;
+  private final PasswordLogins logins;
+  private final Supplier<Handlers> newHandlers;
+  private @Nullable Handlers handlers;
 
   /**
    * Creates the routes of a loop.
    *
    * @param enabled if not, each request gets an error that says so
-   * @param newApi called at the first request, so that a start loads none of it
+   * @param newHandlers called at the first request, so that a start loads none of it
    */
   public CatalogueRoutes(
-      Loop loop, AccessControl access, boolean enabled, Supplier<CatalogueApi> newApi) {
+      Loop loop,
+      AccessControl access,
+      PasswordLogins logins,
+      boolean enabled,
+      Supplier<Handlers> newHandlers) {
     super("catalogue", loop, access, MAX_BODY_BYTES, TOO_LARGE);
     this.enabled = enabled;
-    this.newApi = newApi;
+    this.loop = loop;
+    this.logins = logins;
+    this.newHandlers = newHandlers;
   }
 
   /** Adds all paths below {@code /catalogue/v1/}. */
@@ -92,9 +118,10 @@ public final class CatalogueRoutes extends WebApi {
   }
 
   private Future<@Nullable Buffer> serve(Route route, ApiCall call) {
-    if (api == null) {
-      api = newApi.get();
+    if (handlers == null) {
+      handlers = newHandlers.get();
     }
+    CatalogueApi api = handlers.lists;
     CallContext context = call.context();
     Arguments arguments = call.arguments();
     return switch (route) {
@@ -105,10 +132,28 @@ public final class CatalogueRoutes extends WebApi {
       case CONTROLS -> api.list(context, arguments, Lists::controls);
       case SKIPPED -> api.list(context, arguments, Lists::skipped);
       case PREFIXES -> api.prefixes(context);
-      case DRAIN -> api.drain(context, arguments);
-      case UNDRAIN -> api.undrain(context, arguments);
-      case DELETE_CONTROL -> api.deleteControl(context, arguments);
+      case NAMESPACES -> api.namespaces(context, arguments);
+      case PROBLEMS -> api.problems(context, arguments);
+      case PROMETHEUS -> api.prometheus(context, arguments);
+      case REGISTER -> handlers.registrations.register(context, arguments);
+      case RENEW -> handlers.registrations.renew(context, arguments);
+      case DEREGISTER -> handlers.registrations.deregister(context, arguments);
+      case DRAIN -> handlers.controls.drain(context, arguments);
+      case UNDRAIN -> handlers.controls.undrain(context, arguments);
+      case WEIGHT -> handlers.controls.weight(context, arguments);
+      case DELETE_CONTROL -> handlers.controls.deleteControl(context, arguments);
     };
+  }
+
+  /** Behind a proxy, the password in a request of the console is the proxy's. */
+  @Override
+  protected Future<Credentials> credentials(HttpServerRequest request, long deadlineNs) {
+    String login = PasswordLogins.ofBasic(request.getHeader(HttpHeaders.AUTHORIZATION));
+    return login == null
+            || request.getHeader(BrowserGuard.CONSOLE_HEADER) != null
+            || CallMetadata.of(request::getHeader).token() != null
+        ? super.credentials(request, deadlineNs)
+        : logins.check(loop, deadlineNs, login);
   }
 
   @Override
@@ -125,7 +170,7 @@ public final class CatalogueRoutes extends WebApi {
     if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
       throw NOT_JSON.exception();
     }
-    return Arguments.ofBody(body, known);
+    return Arguments.ofBody(body, known, NO_STRINGS);
   }
 
   @Override
@@ -152,8 +197,10 @@ public final class CatalogueRoutes extends WebApi {
   }
 
   private static int statusOf(WireError error) {
-    if (error == EtcdError.USER_EMPTY || error == EtcdError.OLD_AUTH_REVISION) {
-      return 401; // etcd calls these two invalid arguments, but a client must know to log in
+    if (error == EtcdError.USER_EMPTY
+        || error == EtcdError.AUTH_FAILED
+        || error == EtcdError.OLD_AUTH_REVISION) {
+      return 401; // etcd calls these invalid arguments, but a client must know to log in
     }
     if (error.equals(TOO_LARGE)) {
       return 413;

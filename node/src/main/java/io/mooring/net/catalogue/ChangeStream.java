@@ -9,6 +9,7 @@ import io.mooring.catalogue.History;
 import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.client.internal.Namespace;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.web.Arguments;
 import io.mooring.service.call.CallContext;
@@ -39,6 +40,7 @@ final class ChangeStream {
   private final HttpServerResponse response;
   private final Arguments arguments;
   private final @Nullable String service;
+  private final Namespace namespace;
   private final long wantedAfter;
   private final long wantedCluster;
 
@@ -68,6 +70,7 @@ final class ChangeStream {
     this.arguments = arguments;
     this.response = response;
     this.service = arguments.optional("service");
+    this.namespace = arguments.namespace();
     this.wantedAfter = arguments.number("revision", 0, Long.MAX_VALUE, -1);
     this.wantedCluster = arguments.hexadecimal("cluster", access.clusterId());
     var unused = Lists.selection(reader, arguments);
@@ -160,7 +163,7 @@ final class ChangeStream {
     CatalogueJson json = new CatalogueJson(reader);
     long end = Math.min(history.end(), nextChange + TURN_CHANGES);
     while (nextChange < end && lines.length() < TURN_BYTES) {
-      Change change = selection.view(history.get(nextChange++), service);
+      Change change = selection.view(history.get(nextChange++), namespace, service);
       if (change != null && change.revision() > knownUpTo) {
         append(lines, json.change(change));
       }

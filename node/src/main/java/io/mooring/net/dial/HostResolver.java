@@ -38,6 +38,15 @@ public final class HostResolver {
     List<InetAddress> addresses(String name) throws UnknownHostException;
   }
 
+  /** A name was not looked up at all. */
+  public static final class BusyException extends UnknownHostException {
+    private static final long serialVersionUID = 1;
+
+    BusyException(String host) {
+      super(host + ": " + MAX_LOOKUPS + " other lookups are running");
+    }
+  }
+
   private final Lookup lookup;
   private final Map<String, CompletableFuture<List<InetAddress>>> running =
       new ConcurrentHashMap<>();
@@ -65,7 +74,7 @@ public final class HostResolver {
    * @param host a name, or an IP address without brackets
    * @return fails with an {@link UnknownHostException} when there is no address
    */
-  Future<List<InetAddress>> resolve(Context context, String host) {
+  public Future<List<InetAddress>> resolve(Context context, String host) {
     // An IPv6 address with a zone names an interface, which only the JDK looks up.
     InetAddress literal =
         host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
@@ -79,8 +88,7 @@ public final class HostResolver {
         threads.execute(() -> lookUp(host, own));
       } catch (RejectedExecutionException e) {
         running.remove(host);
-        own.completeExceptionally(
-            new UnknownHostException(host + ": " + MAX_LOOKUPS + " other lookups are running"));
+        own.completeExceptionally(new BusyException(host));
       }
     }
     return Future.fromCompletionStage(shared == null ? own : shared, context);

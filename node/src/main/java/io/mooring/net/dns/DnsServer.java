@@ -5,6 +5,7 @@ import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.config.DnsSettings;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -198,7 +199,7 @@ public final class DnsServer implements AutoCloseable {
    *
    * @return completes on the server's thread; empty if DNS does not serve the service
    */
-  public CompletableFuture<Optional<String>> nameOf(String service) {
+  public CompletableFuture<Optional<String>> nameOf(ServiceName service) {
     return CompletableFuture.supplyAsync(() -> zone.nameOf(service), loop);
   }
 

@@ -1,9 +1,9 @@
 package io.mooring.net.dns;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.mooring.base.Limits;
 import io.mooring.base.StartException;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
 import io.mooring.net.dns.LabelFile.Claim;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,7 +39,7 @@ final class LabelOwners {
   private final Set<UUID> configured = new HashSet<>();
 
   /** The names of the services that have an instance. */
-  private final Map<UUID, String> present = new HashMap<>();
+  private final Map<UUID, ServiceName> present = new HashMap<>();
 
   /** The other services with a claim, in the order in which they left. */
   private final Set<UUID> absent = new LinkedHashSet<>();
@@ -52,15 +52,17 @@ final class LabelOwners {
   /**
    * Continues with the claims of a file.
    *
-   * @param owners names of services whose usual labels are theirs, whatever the file says
+   * @param owners services whose usual labels are theirs, whatever the file says; in a namespace
+   *     {@code /namespaces/NAMESPACE/NAME}
    * @throws StartException if two of them have the same label
    */
   LabelOwners(LabelFile claims, List<String> owners, DnsMeter meter) {
     this.claims = claims;
     this.meter = meter;
     Set<String> labels = new HashSet<>();
-    for (String name : owners) {
-      String label = Labels.of(name);
+    for (String text : owners) {
+      ServiceName name = configured(text);
+      String label = Labels.allOf(name).get(0);
       if (configured.add(idOf(name)) && !labels.add(label)) {
         throw new StartException("dns-label-owners: two of the services have the label " + label);
       }
@@ -69,19 +71,26 @@ final class LabelOwners {
     absent.addAll(claims.owners());
   }
 
+  private static ServiceName configured(String text) {
+    Namespace namespace = Namespace.ofKey(text);
+    return new ServiceName(
+        namespace, namespace.isDefault() ? text : text.substring(namespace.root().length() + 1));
+  }
+
   /** Names may be long, and unlike a CRC this hash cannot be matched by another name. */
-  private static UUID idOf(String name) {
-    return UUID.nameUUIDFromBytes(name.getBytes(UTF_8));
+  private static UUID idOf(ServiceName name) {
+    return UUID.nameUUIDFromBytes(name.key());
   }
 
   /** Records the first instance of a service. */
-  void arrive(String name) {
+  void arrive(ServiceName name) {
     UUID id = idOf(name);
     present.put(id, name);
     absent.remove(id);
-    String checksummed = Labels.withChecksum(name);
+    String checksummed = Labels.in(name.namespace(), Labels.withChecksum(name.name()));
     for (String label : Labels.allOf(name)) {
-      boolean firm = label.equals(name) || label.equals(checksummed);
+      boolean firm =
+          label.equals(Labels.in(name.namespace(), name.name())) || label.equals(checksummed);
       Claim earlier = claims.get(label);
       if (earlier == null || (firm && !earlier.firm())) {
         claims.put(label, new Claim(id, firm));
@@ -99,7 +108,7 @@ final class LabelOwners {
   }
 
   /** Records that the last instance of a service has left. */
-  void leave(String name) {
+  void leave(ServiceName name) {
     UUID id = idOf(name);
     present.remove(id);
     absent.add(id);
@@ -115,9 +124,9 @@ final class LabelOwners {
   }
 
   /** Returns the name of the present service for which a label stands from now on, or null. */
-  @Nullable String resolve(String label) {
+  @Nullable ServiceName resolve(String label) {
     Claim claim = claims.get(label);
-    String name = claim == null ? null : present.get(claim.owner());
+    ServiceName name = claim == null ? null : present.get(claim.owner());
     if (claim != null && name != null && !claim.firm()) {
       if (candidates.getOrDefault(label, 0) > 1) {
         return null;

@@ -1,5 +1,7 @@
 package io.mooring.net.dns;
 
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -36,9 +38,20 @@ final class Labels {
     return kept == 0 ? checksum : plain.substring(0, kept) + "-" + checksum;
   }
 
-  /** Returns the one or two labels that may stand for a name, the usual one first. */
-  static List<String> allOf(String name) {
-    return Stream.of(of(name), withChecksum(name)).distinct().toList();
+  /**
+   * Returns the one or two labels that may stand for a service, the usual one first. Outside the
+   * default namespace each ends with a dot and the namespace.
+   */
+  static List<String> allOf(ServiceName service) {
+    return Stream.of(of(service.name()), withChecksum(service.name()))
+        .distinct()
+        .map(label -> in(service.namespace(), label))
+        .toList();
+  }
+
+  /** Returns a label as {@link #allOf} has it. */
+  static String in(Namespace namespace, String label) {
+    return namespace.isDefault() ? label : label + "." + namespace.name();
   }
 
   /** Whether {@link #of} returns the name itself; much faster than that. */

@@ -3,7 +3,7 @@ package io.mooring.net.dns;
 import com.google.protobuf.ByteString;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Service;
-import io.mooring.catalogue.Source;
+import io.mooring.client.internal.Namespace;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,12 +26,13 @@ final class ServedKeys {
 
   /** An instance of the Java client that is not up has moved, but its service keeps its names. */
   private static Stream<String> withStandby(String prefix) {
-    String serving = Source.SERVING.prefix();
+    Namespace namespace = Namespace.ofKey(prefix);
+    String serving = namespace.serving();
     if (!prefix.startsWith(serving) && !serving.startsWith(prefix)) {
       return Stream.of(prefix);
     }
     String rest = prefix.substring(Math.min(prefix.length(), serving.length()));
-    return Stream.of(prefix, Source.STANDBY.prefix() + rest);
+    return Stream.of(prefix, namespace.standby() + rest);
   }
 
   private static boolean isWithin(String prefix, String other) {

@@ -5,6 +5,8 @@ import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.History;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
 import io.mooring.config.DnsSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,9 +39,9 @@ final class ServiceIndex {
   private final LabelOwners owners;
 
   /** The services that {@link #owners} knows to be present. */
-  private final Set<String> names = new HashSet<>();
+  private final Set<ServiceName> names = new HashSet<>();
 
-  private final Map<String, ServiceRecords> recordsByName = new HashMap<>();
+  private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
 
   /** The number of the next change in the catalogue's history; negative before the first view. */
   private long nextChange = -1;
@@ -65,24 +67,30 @@ final class ServiceIndex {
   }
 
   /** Returns the service behind a label; null if it stands for none that is served. */
-  @Nullable Service find(CatalogueView view, String label) {
+  @Nullable Service find(CatalogueView view, Namespace namespace, String label) {
+    // A label of a query may contain a dot, and must not reach another namespace with it.
+    return label.indexOf('.') < 0 ? find(view, Labels.in(namespace, label)) : null;
+  }
+
+  private @Nullable Service find(CatalogueView view, String label) {
     if (isHiddenByUsers()) {
       return null;
     }
     catchUp(view);
-    String name = owners.resolve(label);
+    ServiceName name = owners.resolve(label);
     return name == null ? null : view.service(name);
   }
 
   /** Returns the first of its labels that stands for the service with this name. */
-  Optional<String> labelOf(String name) {
+  Optional<String> labelOf(ServiceName name) {
     CatalogueView view = view();
     return Labels.allOf(name).stream()
         .filter(
             label -> {
               Service found = find(view, label);
-              return found != null && found.name().equals(name);
+              return found != null && found.fullName().equals(name);
             })
+        .map(label -> label.split("\\.", 2)[0])
         .findFirst();
   }
 
@@ -93,10 +101,10 @@ final class ServiceIndex {
    * @return null if no endpoint has the scheme
    */
   @Nullable Records records(Service service, @Nullable String scheme) {
-    ServiceRecords records = recordsByName.get(service.name());
+    ServiceRecords records = recordsByName.get(service.fullName());
     if (records == null || !records.isCurrent(service)) {
       records = new ServiceRecords(service, served, domain, random);
-      recordsByName.put(service.name(), records);
+      recordsByName.put(service.fullName(), records);
     }
     return scheme == null ? records.main(service) : records.withScheme(service, scheme);
   }
@@ -125,7 +133,7 @@ final class ServiceIndex {
     if (!view.loaded() || nextChange == history.end()) {
       return;
     }
-    Set<String> changed = new LinkedHashSet<>();
+    Set<ServiceName> changed = new LinkedHashSet<>();
     if (nextChange < history.start()) {
       changed.addAll(names);
       changed.addAll(servedNames(view));
@@ -138,7 +146,7 @@ final class ServiceIndex {
     }
     nextChange = history.end();
     changed.stream().filter(names::add).forEach(owners::arrive);
-    for (String name : changed) {
+    for (ServiceName name : changed) {
       Service service = view.service(name);
       if (service == null || !served.includeSomeOf(service)) {
         names.remove(name);
@@ -152,17 +160,19 @@ final class ServiceIndex {
    * Returns the names in the likely order of their arrival, which is not known. A name that is the
    * checksum label of another one comes after that, so it yields.
    */
-  private List<String> servedNames(CatalogueView view) {
-    Map<String, Long> oldestKeys = new HashMap<>();
+  private List<ServiceName> servedNames(CatalogueView view) {
+    Map<ServiceName, Long> oldestKeys = new HashMap<>();
     for (var services = view.services().cursor(); services.next(); ) {
       for (var instances = services.value().instances().cursor(); instances.next(); ) {
         if (served.include(instances.value())) {
-          oldestKeys.merge(services.value().name(), instances.value().modRevision(), Math::min);
+          oldestKeys.merge(services.value().fullName(), instances.value().modRevision(), Math::min);
         }
       }
     }
-    List<String> all = new ArrayList<>(oldestKeys.keySet());
-    all.sort(Comparator.comparing(Labels::isOwnLabel).thenComparing(oldestKeys::get));
+    List<ServiceName> all = new ArrayList<>(oldestKeys.keySet());
+    all.sort(
+        Comparator.comparing((ServiceName it) -> Labels.isOwnLabel(it.name()))
+            .thenComparing(oldestKeys::get));
     return all;
   }
 }

@@ -2,6 +2,8 @@ package io.mooring.net.dns;
 
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
 import io.mooring.net.dns.ResponseWriter.Section;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -19,6 +21,7 @@ import java.util.random.RandomGenerator;
  *   NAME.service                       A, AAAA, SRV
  *   _NAME._tcp.service                 SRV
  *   _SCHEME._tcp.NAME.service          SRV of the endpoints with that scheme
+ *   ....service.NAMESPACE.ns           the same three, in a namespace
  *   ADDRESS-IN-HEX.addr                A or AAAA: the targets of SRV records
  * </pre>
  *
@@ -65,10 +68,12 @@ final class Zone {
   }
 
   /** Returns the name under which a service is answered, without the final dot. */
-  Optional<String> nameOf(String service) {
+  Optional<String> nameOf(ServiceName service) {
+    Namespace namespace = service.namespace();
+    String between = namespace.isDefault() ? "" : "." + namespace.name() + "." + SERVER;
     return index
         .labelOf(service)
-        .map(label -> label + "." + SERVICES + "." + String.join(".", domain));
+        .map(label -> label + "." + SERVICES + between + "." + String.join(".", domain));
   }
 
   boolean contains(Query query) {
@@ -125,7 +130,7 @@ final class Zone {
     List<String> rest = name.subList(0, name.size() - 1);
     String top = name.get(rest.size());
     if (top.equals(SERVICES)) {
-      return rest.isEmpty() ? Rcode.NOERROR : service(rest, type, out);
+      return rest.isEmpty() ? Rcode.NOERROR : service(Namespace.DEFAULT, rest, type, out);
     }
     if (top.equals(Records.ADDRESSES) && rest.size() <= 1) {
       return rest.isEmpty() ? Rcode.NOERROR : address(rest.get(0), type, out);
@@ -134,7 +139,19 @@ final class Zone {
       server.answerAddresses(type, out, random);
       return Rcode.NOERROR;
     }
-    return Rcode.NXDOMAIN;
+    return top.equals(SERVER) ? inNamespace(rest, type, out) : Rcode.NXDOMAIN;
+  }
+
+  /** Answers for the labels before {@code ns}, of which there is at least one. */
+  private Rcode inNamespace(List<String> name, int type, ResponseWriter out) {
+    int size = name.size();
+    if (!Namespace.isName(name.get(size - 1))
+        || (size > 1 && !name.get(size - 2).equals(SERVICES))) {
+      return Rcode.NXDOMAIN;
+    }
+    return size <= 2
+        ? Rcode.NOERROR
+        : service(new Namespace(name.get(size - 1)), name.subList(0, size - 2), type, out);
   }
 
   private static Rcode address(String hex, int type, ResponseWriter out) {
@@ -149,7 +166,7 @@ final class Zone {
   }
 
   /** Answers for the labels before {@code service}, of which there is at least one. */
-  private Rcode service(List<String> name, int type, ResponseWriter out) {
+  private Rcode service(Namespace namespace, List<String> name, int type, ResponseWriter out) {
     int size = name.size();
     String first = name.get(0);
     String last = name.get(size - 1);
@@ -164,7 +181,7 @@ final class Zone {
       return Rcode.NXDOMAIN;
     }
     CatalogueView view = index.view();
-    Service service = index.find(view, underscored ? first.substring(1) : last);
+    Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
     Records records =
         service == null ? null : index.records(service, scheme ? first.substring(1) : null);
     if (records == null) {

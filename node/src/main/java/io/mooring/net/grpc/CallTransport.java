@@ -23,6 +23,11 @@ public interface CallTransport {
    */
   Future<Void> write(WireBuffer message);
 
+  /** Returns the IP address of the client; empty if it is not known. */
+  default String clientAddress() {
+    return "";
+  }
+
   /** Whether the transport has {@link #writePart}. */
   default boolean writesParts() {
     return false;

@@ -142,6 +142,11 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   }
 
   @Override
+  public String clientAddress() {
+    return stream.connection().clientAddress();
+  }
+
+  @Override
   public boolean writesParts() {
     return true;
   }

@@ -161,4 +161,9 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
       transport().resumeRequests();
     }
   }
+
+  @Override
+  public String clientAddress() {
+    return transport().clientAddress();
+  }
 }

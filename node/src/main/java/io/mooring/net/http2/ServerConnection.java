@@ -24,9 +24,11 @@ import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import it.unimi.dsi.fastutil.objects.ObjectLinkedOpenHashSet;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -434,6 +436,13 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   /** Returns whether the socket takes more. Writes what is collected if that is much. */
+  /** Returns the IP address of the client; empty over a Unix socket. */
+  public String clientAddress() {
+    return channel.remoteAddress() instanceof InetSocketAddress from
+        ? NetUtil.toAddressString(from.getAddress())
+        : "";
+  }
+
   boolean writable() {
     if (frames.size() >= WRITE_BYTES) {
       writeFrames();

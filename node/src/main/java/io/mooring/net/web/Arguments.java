@@ -5,15 +5,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
+import io.mooring.config.GoDuration;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,17 +58,39 @@ public final class Arguments {
     }
   }
 
-  /** Reads a JSON object of strings strictly. */
-  public static Arguments ofBody(Buffer body, List<String> known) {
+  /**
+   * Reads a JSON object strictly.
+   *
+   * @param typed those of the known fields that need not be strings, and become their JSON
+   */
+  public static Arguments ofBody(Buffer body, List<String> known, Set<String> typed) {
+    return ofJson(parse(body), known, typed);
+  }
+
+  /** Reads an object within a body, like {@link #ofBody}. */
+  public static Arguments ofJson(JsonObject json, List<String> known, Set<String> typed) {
     Map<String, List<String>> values = new HashMap<>();
-    for (Map.Entry<String, Object> field : parse(body)) {
-      if (field.getValue() instanceof String text && UTF_8.newEncoder().canEncode(text)) {
-        values.put(field.getKey(), List.of(text));
-      } else if (field.getValue() != null) {
+    for (Map.Entry<String, Object> field : json) {
+      Object value = field.getValue();
+      if (value == null) {
+        continue;
+      }
+      if (!(value instanceof String || typed.contains(field.getKey())) || !isUnicode(value)) {
         throw invalid("\"" + field.getKey() + "\" must be a string of Unicode");
       }
+      values.put(field.getKey(), List.of(value.toString()));
     }
     return strict(values, known);
+  }
+
+  /** Returns whether all texts in a value of JSON can be stored as UTF-8. */
+  public static boolean isUnicode(@Nullable Object json) {
+    if (json instanceof JsonObject object) {
+      return object.stream().allMatch(it -> isUnicode(it.getKey()) && isUnicode(it.getValue()));
+    }
+    return json instanceof JsonArray array
+        ? array.stream().allMatch(Arguments::isUnicode)
+        : !(json instanceof String text) || UTF_8.newEncoder().canEncode(text);
   }
 
   /** Reads whatever a request has. A field of the body, if there is one, goes before the query. */
@@ -129,6 +160,65 @@ public final class Arguments {
       throw invalid(name, "is missing");
     }
     return value;
+  }
+
+  /** Returns the argument {@code namespace}, or the default one. */
+  public Namespace namespace() {
+    String name = optional("namespace");
+    try {
+      return name == null || name.isEmpty() ? Namespace.DEFAULT : new Namespace(name);
+    } catch (IllegalArgumentException e) {
+      throw invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns the arguments {@code namespace} and {@code service}. */
+  public ServiceName service() {
+    String name = required("service");
+    if (name.chars().anyMatch(Character::isISOControl)) {
+      throw invalid("service", "must have no control characters");
+    }
+    return new ServiceName(namespace(), name);
+  }
+
+  /** Returns an object of strings, which {@link #ofBody} has read; empty if it is absent. */
+  public Map<String, String> strings(String name) {
+    Map<String, String> strings = new TreeMap<>();
+    for (Map.Entry<String, Object> entry : decode(name, "{}", JsonObject::new, "an object")) {
+      if (!(entry.getValue() instanceof String text)) {
+        throw invalid(name, "must have strings as values");
+      }
+      strings.put(entry.getKey(), text);
+    }
+    return strings;
+  }
+
+  /** Returns an array, which {@link #ofBody} has read; empty if it is absent. */
+  public <T> List<T> array(String name, Class<T> type) {
+    String form = type == String.class ? "an array of strings" : "an array of objects";
+    JsonArray array = decode(name, "[]", JsonArray::new, form);
+    if (!array.stream().allMatch(type::isInstance)) {
+      throw invalid(name, "must be " + form);
+    }
+    return array.stream().map(type::cast).toList();
+  }
+
+  private <T> T decode(String name, String absent, Function<String, T> parser, String form) {
+    try {
+      return parser.apply(Objects.requireNonNullElse(optional(name), absent));
+    } catch (DecodeException e) {
+      throw invalid(name, "must be " + form);
+    }
+  }
+
+  /** Returns a positive duration such as {@code 1m30s}, rounded up to milliseconds. */
+  public long millis(String name, long absent) {
+    String value = optional(name);
+    Long ns = value == null ? null : GoDuration.parse(value);
+    if (value != null && (ns == null || ns <= 0)) {
+      throw invalid(name, "must be a duration such as 500ms, 10s or 1h");
+    }
+    return ns == null ? absent : TimeUnit.NANOSECONDS.toMillis(ns - 1) + 1;
   }
 
   public boolean isTrue(String name) {

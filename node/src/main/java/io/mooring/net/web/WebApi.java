@@ -129,15 +129,27 @@ public abstract class WebApi {
     } else if (route == null) {
       refuseUnknown(request);
     } else {
-      run(routing, route);
+      request.pause(); // no body takes memory before its sender is known
+      credentials(request, loop.nowNs() + TIMEOUT_NS)
+          .onSuccess(credentials -> run(routing, route, credentials))
+          .onFailure(
+              cause -> {
+                request.resume();
+                refuse(routing.response(), StatusMapper.errorOf(cause, request.path()));
+              });
     }
   }
 
-  private void run(RoutingContext routing, Route route) {
+  /** Returns what a request proves its user with; by default a token. */
+  protected Future<Credentials> credentials(HttpServerRequest request, long deadlineNs) {
+    // As in the gateway, a certificate is no user: a browser sends it for the pages of any site.
+    return Future.succeededFuture(
+        Credentials.of(CallMetadata.of(request::getHeader).token(), null));
+  }
+
+  private void run(RoutingContext routing, Route route, Credentials credentials) {
     HttpServerRequest request = routing.request();
     HttpServerResponse response = routing.response();
-    // As in the gateway, a certificate is no user: a browser sends it for the pages of any site.
-    Credentials credentials = Credentials.of(CallMetadata.of(request::getHeader).token(), null);
     CallContext context = new CallContext(loop, loop.nowNs() + TIMEOUT_NS, credentials, false);
     Loop.Timer deadline =
         loop.timer(
@@ -152,7 +164,6 @@ public abstract class WebApi {
             context.abandon();
           }
         });
-    request.pause(); // no body takes memory before its sender is known
     access
         .local(context, () -> Access.need(route.need))
         .compose(view -> body(request))

@@ -56,6 +56,11 @@ public interface ReplyStream {
    */
   void onClose(Runnable action);
 
+  /** Returns the IP address of the client; empty if it is not known. */
+  default String clientAddress() {
+    return "";
+  }
+
   /** Whether the stream has closed. */
   boolean isClosed();
 

@@ -19,6 +19,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.storage.EngineException;
+import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
@@ -35,6 +36,7 @@ import io.mooring.watch.WatchSpec;
 import io.mooring.watch.WatchStream;
 import io.vertx.core.Future;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets locks, elections and the catalogue's control use the services of this member as a remote
@@ -63,10 +65,15 @@ public final class LocalClient {
   private final Consensus consensus;
   private final AccessControl access;
   private final Methods methods;
-  private final WatchHub hub;
+  private final @Nullable WatchHub hub;
 
-  /** Creates the client of a loop, over the services and the hub of that loop. */
-  public LocalClient(Consensus consensus, AccessControl access, Methods methods, WatchHub hub) {
+  /**
+   * Creates the client of a loop, over the services of that loop.
+   *
+   * @param hub that of the loop; null for a client that never watches
+   */
+  public LocalClient(
+      Consensus consensus, AccessControl access, Methods methods, @Nullable WatchHub hub) {
     this.consensus = consensus;
     this.access = access;
     this.methods = methods;
@@ -93,12 +100,15 @@ public final class LocalClient {
    * 60 s unless the client renews it.
    */
   public Future<Long> lease(CallContext context, long leaseId) {
-    return leaseId == 0
-        ? methods
-            .grant
-            .call(context, LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL_SECONDS).build())
-            .map(reply -> parse(reply, LeaseGrantResponse.parser()).getID())
-        : Future.succeededFuture(leaseId);
+    return leaseId == 0 ? grant(context, LEASE_TTL_SECONDS) : Future.succeededFuture(leaseId);
+  }
+
+  /** Returns the id of a new lease. */
+  public Future<Long> grant(CallContext context, long ttlSeconds) {
+    return methods
+        .grant
+        .call(context, LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build())
+        .map(reply -> parse(reply, LeaseGrantResponse.parser()).getID());
   }
 
   private static <R extends MessageLite> R parse(ReplyBuffer reply, Parser<R> parser) {
@@ -208,7 +218,8 @@ public final class LocalClient {
      * @param fromRevision the first revision of interest, above 0
      */
     public Watch watch(KeyRange watched, long fromRevision, WatchListener listener) {
-      return new Watch(hub, watched, fromRevision, listener);
+      return new Watch(
+          Check.present(hub, "a watch without a hub"), watched, fromRevision, listener);
     }
   }
 

@@ -7,8 +7,13 @@ import io.mooring.net.catalogue.CatalogueRoutes.Route;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
 import io.mooring.testing.TestNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -18,12 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The access table of the catalogue: every route, called by each kind of caller. bob has no
  * permissions, rita may read the instances of pay, and ann may also read and write their control
- * keys. A route without a row fails the test.
+ * keys, and the namespace test. A route without a row fails the test.
  */
 class CatalogueAccessTest {
 
   private static final String CONTROL = "/mooring/registry/control/";
   private static final String PAY = "{'service':'pay','id':'p','by':'mallory'}";
+  private static final String DB = "'service':'db','id':'d'";
+  private static final String TEST = ",'namespace':'test'";
 
   /** The statuses for nobody, a bad token, bob, rita, ann and root. */
   private record Row(Route route, String query, String body, String statuses) {}
@@ -42,6 +49,24 @@ class CatalogueAccessTest {
           new Row(Route.CONTROLS, "", "", ANY_USER),
           new Row(Route.SKIPPED, "", "", ANY_USER),
           new Row(Route.PREFIXES, "", "", ANY_USER),
+          new Row(Route.NAMESPACES, "", "", ANY_USER),
+          new Row(Route.PROBLEMS, "", "", ANY_USER),
+          new Row(Route.PROMETHEUS, "", "", ANY_USER),
+          new Row(Route.WEIGHT, "", "{'service':'pay','id':'p','weight':3}", ANN),
+          new Row(
+              Route.REGISTER,
+              "",
+              "{" + DB + TEST + ",'endpoints':['tcp://h:1'],'checks':[{'ttl':'1h'}]}",
+              ANN),
+          new Row(
+              Route.REGISTER,
+              "",
+              "{" + DB + ",'endpoints':['tcp://h:1'],'checks':[{'ttl':'1h'}]}",
+              ROOT),
+          new Row(Route.RENEW, "", "{" + DB + TEST + "}", ANN),
+          new Row(Route.RENEW, "", "{" + DB + "}", ROOT),
+          new Row(Route.DEREGISTER, "", "{" + DB + TEST + "}", ANN),
+          new Row(Route.DEREGISTER, "", "{" + DB + "}", ROOT),
           new Row(Route.DRAIN, "", PAY, ANN),
           new Row(Route.DRAIN, "", "{'service':'secret','id':'s'}", ROOT),
           new Row(Route.UNDRAIN, "", "{'service':'pay','id':'p'}", ANN),
@@ -68,6 +93,7 @@ class CatalogueAccessTest {
     grant("rita", "READ", "/microservices/pay/");
     grant("ann", "READ", "/microservices/pay/");
     grant("ann", "READWRITE", CONTROL + "pay/");
+    grant("ann", "READWRITE", "/namespaces/test/");
     try (Lines anonymous = nobody.watch("")) {
       anonymous.next();
       nobody.rpc("auth/enable", "{}");
@@ -117,7 +143,7 @@ class CatalogueAccessTest {
             root);
     for (Row row : TABLE) {
       String line = row.route.method + " " + row.route.path + row.query;
-      assertThat(callers.stream().map(caller -> caller.outcome(line, row.body).substring(0, 3)))
+      assertThat(callers.stream().map(caller -> statusOf(caller, line, row.body)))
           .as("%s", row)
           .containsExactly(row.statuses.split(" "));
     }
@@ -165,5 +191,29 @@ class CatalogueAccessTest {
       root.register("c", "late", "east", 0);
       assertThat(lines.nextChange()).isEqualTo("error");
     }
+  }
+
+  private static String statusOf(CatalogueClient caller, String line, String body) {
+    HttpResponse<InputStream> response = caller.open(line, body);
+    try (InputStream unread = response.body()) {
+      return Integer.toString(response.statusCode());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void aProgramMaySendItsPasswordUntilThatChanges() {
+    addUser("prometheus");
+    grant("prometheus", "READ", "/microservices/pay/");
+    Function<String, CatalogueClient> with =
+        login -> nobody.with("Authorization", "Basic " + base64(login));
+    assertThat(with.apply("prometheus:p").each("services", "name")).containsExactly("pay");
+    for (String wrong : List.of("prometheus:q", "prometheus", "nobody:p", ":")) {
+      assertThat(with.apply(wrong).outcome("GET services", "")).as(wrong).startsWith("401");
+    }
+    root.rpc("auth/user/changepw", "{'name':'prometheus','password':'q'}");
+    assertThat(with.apply("prometheus:p").outcome("GET services", "")).startsWith("401");
+    assertThat(with.apply("prometheus:q").each("services", "name")).containsExactly("pay");
   }
 }

@@ -66,7 +66,9 @@ class CatalogueApiTest {
                  'status':'UP','address':'[::1]:8080','host':'::1','port':8080,
                  'endpoints':['grpc://[::1]:8080'],'version':'','weight':100,'priority':0,
                  'metadata':{},'lease':{'id':'00000000000000ff','ttlSeconds':600,'held':false},
-                 'ownerObeys':false,'control':null}"""));
+                 'ownerObeys':false,'control':null,
+                 'namespace':'default','via':null,'checks':[]}\
+                """));
     assertThat(api.each("instances?held=true", "id")).isEmpty();
 
     api.rpc("lease/revoke", "{'ID':255}");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.base.Limits;
+import io.mooring.catalogue.ServiceName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,9 +54,9 @@ class LabelOwnersTest {
     register("user-rpc", 3);
     assertThat(addresses("user-rpc")).containsExactly("10.0.0.1");
     assertThat(dns.meter.collisions()).isOne();
-    assertThat(dns.zone.nameOf("user.rpc")).hasValue("user-rpc.service.mooring");
+    assertThat(dns.zone.nameOf(ServiceName.of("user.rpc"))).hasValue("user-rpc.service.mooring");
     String second = Labels.withChecksum("user-rpc");
-    assertThat(dns.zone.nameOf("user-rpc")).hasValue(second + ".service.mooring");
+    assertThat(dns.zone.nameOf(ServiceName.of("user-rpc"))).hasValue(second + ".service.mooring");
     assertThat(addresses(second)).containsExactly("10.0.0.3");
     leave("user.rpc");
     leave("User_RPC");
@@ -87,27 +88,28 @@ class LabelOwnersTest {
   void theServicesThatLeftFirstLoseTheirLabels() {
     LabelOwners owners = new LabelOwners(DnsFixture.unsavedLabels(), List.of("s0"), dns.meter);
     for (int i = 0; i < Limits.DNS_ABSENT_SERVICES + 2; i++) {
-      owners.arrive("s" + i);
-      owners.leave("s" + i);
+      owners.arrive(ServiceName.of("s" + i));
+      owners.leave(ServiceName.of("s" + i));
     }
     owners.trim();
-    List.of("S0", "S1", "S2").forEach(owners::arrive);
-    assertThat(Stream.of("s0", "s1", "s2").map(owners::resolve)).containsExactly(null, "S1", null);
+    Stream.of("S0", "S1", "S2").map(ServiceName::of).forEach(owners::arrive);
+    assertThat(Stream.of("s0", "s1", "s2").map(owners::resolve))
+        .containsExactly(null, ServiceName.of("S1"), null);
   }
 
   @Test
   void aDamagedLineOfTheFileCostsOnlyItsLabel(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("labels");
     try (LabelFile labels = new LabelFile(file, Files::write, "test-labels")) {
-      new LabelOwners(labels, List.of(), dns.meter).arrive("api");
+      new LabelOwners(labels, List.of(), dns.meter).arrive(ServiceName.of("api"));
     }
     Files.write(file, new byte[] {-1, ' ', 0}, StandardOpenOption.APPEND);
     try (LabelFile labels = new LabelFile(file, Files::write, "test-labels")) {
       LabelOwners owners = new LabelOwners(labels, List.of(), dns.meter);
-      owners.arrive("API");
+      owners.arrive(ServiceName.of("API"));
       assertThat(owners.resolve("api")).isNull();
-      owners.arrive("api");
-      assertThat(owners.resolve("api")).isEqualTo("api");
+      owners.arrive(ServiceName.of("api"));
+      assertThat(owners.resolve("api")).isEqualTo(ServiceName.of("api"));
     }
   }
 

@@ -9,6 +9,8 @@ import static org.xbill.DNS.Type.A;
 import static org.xbill.DNS.Type.AAAA;
 import static org.xbill.DNS.Type.SRV;
 
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -227,7 +229,7 @@ class ZoneTest {
     assertThat(dns.answers(PAY, A)).hasSize(1);
     dns.usersEnabled = true;
     assertNegative(dns.ask(PAY, A), NXDOMAIN);
-    assertThat(dns.zone.nameOf("pay")).isEmpty();
+    assertThat(dns.zone.nameOf(ServiceName.of("pay"))).isEmpty();
     dns.usersEnabled = false;
     assertThat(dns.answers(PAY, A)).hasSize(1);
   }
@@ -245,5 +247,23 @@ class ZoneTest {
     assertNegative(named.ask("_http._tcp." + PAY, SRV), NXDOMAIN);
     assertNegative(named.ask("payroll.service.mooring.", A), NXDOMAIN);
     assertThat(named.answers("a-b.service.mooring.", A)).containsExactly("10.0.0.4");
+  }
+
+  @Test
+  void aNamespaceIsAPartOfTheName() {
+    DnsFixture own = new DnsFixture();
+    own.register("pay", "a", 100, "http://10.0.0.1:80");
+    own.put(
+        "/namespaces/test/services/pay/b", DnsFixture.value("pay", "b", 100, "http://10.0.0.2:80"));
+    assertThat(own.answers("pay.service.mooring.", Type.A)).containsExactly("10.0.0.1");
+    assertThat(own.answers("pay.service.default.ns.mooring.", Type.A)).containsExactly("10.0.0.1");
+    assertThat(own.answers("pay.service.test.ns.mooring.", Type.A)).containsExactly("10.0.0.2");
+    assertThat(own.answers("_http._tcp.pay.service.test.ns.mooring.", Type.SRV)).hasSize(1);
+    assertThat(own.zone.nameOf(new ServiceName(new Namespace("test"), "pay")))
+        .hasValue("pay.service.test.ns.mooring");
+    for (String name : List.of("pay.service.dev.ns", "pay\\.test.service", "pay.test.ns")) {
+      assertThat(own.ask(name + ".mooring.", Type.A).getRcode()).as(name).isEqualTo(3);
+    }
+    assertThat(own.ask("service.test.ns.mooring.", Type.A).getRcode()).isZero();
   }
 }

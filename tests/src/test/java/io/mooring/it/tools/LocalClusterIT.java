@@ -191,7 +191,10 @@ class LocalClusterIT {
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
       demo.awaitOutput("nothing is left behind");
       assertThat(demo.output()).contains("127.0.0.1:" + (DNS_PORT + offset + 2));
-      assertThat(get(22379 + offset, "/services/")).isEqualTo(10);
+      assertThat(get(22379 + offset, "/services/")).isEqualTo(13);
+      assertThat(get(2379 + offset, "/namespaces/test/services/")).isEqualTo(2);
+      Awaitility.await()
+          .until(() -> get(2379 + offset, "/locks/") > 0 && get(2379 + offset, "/shop/") > 20);
       assertThat(new Terminal().output("services cart --endpoints 127.0.0.1:" + (2379 + offset)))
           .containsPattern("cart +10.0.0.\\d+:8080 +UP");
       CatalogueClient catalogue = new CatalogueClient(2379 + offset);

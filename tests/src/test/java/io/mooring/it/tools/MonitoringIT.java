@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
@@ -102,13 +103,16 @@ class MonitoringIT {
       addresses.add("127.0.0.1:" + target);
     }
     String ready = Files.readString(FILES.resolve("prometheus.yml"));
-    Path config = directory.resolve("prometheus.yml");
-    Files.writeString(
-        config,
+    return prometheus(
+        program,
         ready
             .replace("15s", "1s")
             .replace("alerts.yml", FILES.resolve("alerts.yml").toString())
             .replaceFirst("targets: .*", "targets: " + new JsonArray(addresses).encode()));
+  }
+
+  private ServerProcess prometheus(Path program, String settings) throws IOException {
+    Path config = Files.writeString(directory.resolve("prometheus.yml"), settings);
     int port = Tools.freePort();
     List<String> command =
         List.of(
@@ -167,5 +171,29 @@ class MonitoringIT {
       }
     }
     assertThat(rules).isGreaterThan(10);
+  }
+
+  @Test
+  void prometheusFindsItsTargetsInTheCatalogue() throws Exception {
+    Path program = Tools.need("prometheus", PACKAGE);
+    try (TestNode node = TestNode.start(directory.resolve("member"), "memory")) {
+      String address = "127.0.0.1:" + node.clientPort();
+      new CatalogueClient(node.clientPort())
+          .call(
+              "POST register",
+              "{'service':'pay','endpoints':['http://"
+                  + address
+                  + "'],'metadata':{'zone':'eu-1'}}");
+      String page = Files.readString(FILES.resolve("../../docs/monitoring.md"));
+      int start = page.indexOf("```yaml\nscrape_configs:") + "```yaml\n".length();
+      String job =
+          page.substring(start, page.indexOf("```", start)).replace("localhost:2379", address);
+      try (ServerProcess prometheus =
+          prometheus(program, "global: {scrape_interval: 1s}\n" + job)) {
+        await()
+            .atMost(Duration.ofSeconds(60))
+            .until(() -> findsData(prometheus.clientPort(), "up{job='pay',zone='eu-1'} == 1"));
+      }
+    }
   }
 }

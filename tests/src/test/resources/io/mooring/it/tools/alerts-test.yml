@@ -98,3 +98,18 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringLeasesHeld", alertstate="firing", severity="critical", job="mooring", instance="a"}
             value: 1
+  - name: a service has lost all its instances, and another one some
+    interval: 1m
+    input_series:
+      - series: mooring_catalogue_problems{job="mooring", instance="a", registry_namespace="default", problem="vanished"}
+        values: 0 1x9
+      - series: mooring_catalogue_problems{job="mooring", instance="b", registry_namespace="default", problem="vanished"}
+        values: 0 1x9
+      - series: mooring_catalogue_problems{job="mooring", instance="a", registry_namespace="test", problem="degraded"}
+        values: 0 1x9
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringServiceUnavailable", alertstate="firing", severity="critical", job="mooring", registry_namespace="default", problem="vanished"}
+            value: 1

@@ -1,8 +1,6 @@
 package io.mooring.client.spring;
 
-import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
-import io.mooring.client.Tls;
 import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -18,6 +16,7 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import org.springframework.cloud.commons.util.InetUtils;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
@@ -43,28 +42,13 @@ public final class MooringAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   MooringClient mooringClient(MooringProperties properties) {
-    ClientBuilder builder =
-        MooringClient.builder()
-            .endpoints(properties.endpoints())
-            .discoverMembers(properties.discoverMembers())
-            .timeout(properties.timeout())
-            .failoverTimeout(properties.failoverTimeout())
-            .sessionTtl(properties.sessionTtl());
-    if (properties.username() != null && properties.password() != null) {
-      builder.user(properties.username(), properties.password());
-    } else if (properties.username() != null || properties.password() != null) {
-      throw new IllegalArgumentException("set both mooring.username and mooring.password");
-    }
-    MooringProperties.TlsFiles files = properties.tls();
-    Tls tls = files.caFile() == null ? Tls.systemTrust() : Tls.trusting(files.caFile());
-    if (files.certFile() != null && files.keyFile() != null) {
-      builder.tls(tls.withCertificate(files.certFile(), files.keyFile()));
-    } else if (files.certFile() != null || files.keyFile() != null) {
-      throw new IllegalArgumentException("set both mooring.tls.cert-file and mooring.tls.key-file");
-    } else if (files.caFile() != null) {
-      builder.tls(tls);
-    }
-    return builder.build();
+    return properties.newClient();
+  }
+
+  @Bean
+  @ConditionalOnProperty(name = "mooring.config.watch", matchIfMissing = true)
+  ConfigWatch mooringConfigWatch(MooringClient client, ConfigurableApplicationContext context) {
+    return new ConfigWatch(client, context);
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -1,5 +1,8 @@
 package io.mooring.client.spring;
 
+import io.mooring.client.ClientBuilder;
+import io.mooring.client.MooringClient;
+import io.mooring.client.Tls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +15,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * The properties of the starter. Their descriptions here are what an IDE shows.
  *
  * @param endpoints Members to begin with, each as host:port or as a URL.
+ * @param namespace Namespace in which the application registers, discovers, and finds its
+ *     configuration.
  * @param discoverMembers Whether to also use the URLs that the members advertise.
  * @param timeout Time for a call, for the registration, and for the first list of a service.
  * @param failoverTimeout Time that a member may be silent before the client leaves it.
@@ -22,10 +27,12 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param password Password of the user.
  * @param tls Files for TLS, in PEM format.
  * @param registration How this application appears in the registry.
+ * @param config How spring.config.import=mooring: reads the configuration.
  */
 @ConfigurationProperties("mooring")
 record MooringProperties(
     @DefaultValue("localhost:2379") List<String> endpoints,
+    @DefaultValue("default") String namespace,
     @DefaultValue("true") boolean discoverMembers,
     @DefaultValue("10s") Duration timeout,
     @DefaultValue("2s") Duration failoverTimeout,
@@ -34,7 +41,8 @@ record MooringProperties(
     @Nullable String username,
     @Nullable String password,
     @DefaultValue TlsFiles tls,
-    @DefaultValue Instance registration) {
+    @DefaultValue Instance registration,
+    @DefaultValue Config config) {
 
   /**
    * @param caFile Certificates of the CAs to trust, instead of those of the JVM.
@@ -60,6 +68,9 @@ record MooringProperties(
    * @param weight Its share of the traffic, relative to the other weights. Defaults to 100.
    * @param zone Its zone. Defaults to spring.cloud.loadbalancer.zone.
    * @param metadata Further metadata.
+   * @param healthCheck What the members probe: a path of this application, or a URL. While that
+   *     fails, the instance is down.
+   * @param healthCheckInterval Time between two of those probes.
    */
   record Instance(
       @DefaultValue("true") boolean enabled,
@@ -74,7 +85,43 @@ record MooringProperties(
       @Nullable String version,
       @Nullable Integer weight,
       @Nullable String zone,
-      @DefaultValue Map<String, String> metadata) {}
+      @DefaultValue Map<String, String> metadata,
+      @Nullable String healthCheck,
+      @DefaultValue("10s") Duration healthCheckInterval) {}
+
+  /**
+   * @param name Name of the application's own directory of configuration. Defaults to
+   *     spring.application.name.
+   * @param watch Whether changes of the configuration reach the running application.
+   */
+  record Config(@Nullable String name, @DefaultValue("true") boolean watch) {}
+
+  /** Returns a client with these settings. */
+  MooringClient newClient() {
+    ClientBuilder builder =
+        MooringClient.builder()
+            .endpoints(endpoints)
+            .namespace(namespace)
+            .discoverMembers(discoverMembers)
+            .timeout(timeout)
+            .failoverTimeout(failoverTimeout)
+            .sessionTtl(sessionTtl);
+    if (username != null && password != null) {
+      builder.user(username, password);
+    } else if (username != null || password != null) {
+      throw new IllegalArgumentException("set both mooring.username and mooring.password");
+    }
+
+    Tls trust = tls.caFile() == null ? Tls.systemTrust() : Tls.trusting(tls.caFile());
+    if (tls.certFile() != null && tls.keyFile() != null) {
+      builder.tls(trust.withCertificate(tls.certFile(), tls.keyFile()));
+    } else if (tls.certFile() != null || tls.keyFile() != null) {
+      throw new IllegalArgumentException("set both mooring.tls.cert-file and mooring.tls.key-file");
+    } else if (tls.caFile() != null) {
+      builder.tls(trust);
+    }
+    return builder.build();
+  }
 
   /** Leaves out the password. */
   @Override

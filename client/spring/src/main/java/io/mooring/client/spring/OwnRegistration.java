@@ -52,6 +52,13 @@ final class OwnRegistration implements Registration {
     }
     given.endpoints().forEach(builder::endpoint);
     Optional.ofNullable(given.version()).ifPresent(builder::version);
+    String check = given.healthCheck();
+    if (check != null) {
+      String base =
+          getScheme() + "://" + getHost() + ":" + (managementPort > 0 ? managementPort : getPort());
+      builder.healthCheck(
+          check.startsWith("/") ? base + check : check, given.healthCheckInterval());
+    }
     return builder.metadata(metadata).build();
   }
 

@@ -8,7 +8,7 @@ import io.mooring.client.WatchEvent;
 import io.mooring.client.WatchListener;
 import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
-import io.mooring.client.internal.RegistryKeys;
+import io.mooring.client.internal.Namespace;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,14 +31,15 @@ final class ServiceNames implements AutoCloseable {
 
   private final MooringClient client;
   private final Runnable onChange;
-  private final List<Directory> directories =
-      List.of(new Directory(RegistryKeys.SERVING), new Directory(RegistryKeys.STANDBY));
+  private final List<Directory> directories;
   private @Nullable CompletableFuture<?> firstAttempt;
   private boolean closed;
 
   ServiceNames(MooringClient client, Runnable onChange) {
     this.client = client;
     this.onChange = onChange;
+    Namespace keys = new Namespace(client.registry().namespace());
+    this.directories = List.of(new Directory(keys.serving()), new Directory(keys.standby()));
   }
 
   /** The last known names. Never fails, and waits only for the first attempt to list them. */

@@ -17,13 +17,16 @@ export function query(params) {
 }
 
 /**
- * Returns the link to a page.
+ * Returns the link to a page. It stays in the namespace, unless the parameters name one.
  *
  * @param {string} page
  * @param {Params} [params]
  */
 export function href(page, params = {}) {
-  const text = query(params).toString().replaceAll('%2F', '/');
+  const all = new URLSearchParams(query(params));
+  all.set('namespace', all.get('namespace') ?? namespace());
+  all.delete('namespace', 'default');
+  const text = all.toString().replaceAll('%2F', '/');
   return `#/${page}${text && '?'}${text}`;
 }
 
@@ -43,4 +46,9 @@ export function navigate(page, params = {}, { replace = false } = {}) {
 export function current() {
   const [page = '', ...rest] = location.hash.replace(/^#\/?/, '').split('?');
   return { page: page || 'overview', params: new URLSearchParams(rest.join('?')) };
+}
+
+/** Returns the namespace of the registry that the present link names. */
+export function namespace() {
+  return current().params.get('namespace') || 'default';
 }

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
-import { ApiError, get, request } from '../lib/api.js';
+import { ApiError, get } from '../lib/api.js';
+import { list } from '../lib/catalogue.js';
 import { Page } from '../lib/element.js';
 import { compact, count, duration, latency, plural, size } from '../lib/format.js';
 import { href } from '../lib/router.js';
@@ -9,6 +10,7 @@ import { icon } from '../ui/icons.js';
 import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
 import { LAGGING, findings, nameOf, quorum } from './overview/health.js';
 import { History } from './overview/traffic.js';
+import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 
 /** @typedef {import('./overview/health.js').Member} Member */
 /** @typedef {import('./overview/health.js').Cluster} Cluster */
@@ -20,7 +22,6 @@ const SERVICES_MS = 2000;
 const SHOWN_SERVICES = 24;
 const UNKNOWN = html`<span class="muted">–</span>`;
 
-/** Outlives the page, so that the curves are still there after a look at another one. */
 const traffic = new History();
 
 /** The first page: whether the cluster is well, how busy it is, and what is registered in it. */
@@ -29,6 +30,7 @@ class OverviewPage extends Page {
     cluster: { state: true },
     clusterError: { state: true },
     catalogue: { state: true },
+    problems: { state: true },
     catalogueError: { state: true },
   };
 
@@ -40,6 +42,8 @@ class OverviewPage extends Page {
     this.clusterError = undefined;
     /** @type {Catalogue | undefined} */
     this.catalogue = undefined;
+    /** @type {import('../lib/catalogue.js').Problems | undefined} */
+    this.problems = undefined;
     /** @type {unknown} */
     this.catalogueError = undefined;
   }
@@ -50,6 +54,9 @@ class OverviewPage extends Page {
     session.addEventListener('change', () => this.requestUpdate(), { signal });
     this.poll(REFRESH_MS, async () => {
       try {
+        if (traffic.hasGap(Date.now() / 1000)) {
+          traffic.recall((await get('members/traffic', {}, { signal })).members, Date.now() / 1000);
+        }
         /** @type {Cluster} */
         const cluster = await get('members', {}, { signal });
         cluster.members.sort((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
@@ -62,7 +69,10 @@ class OverviewPage extends Page {
     });
     this.poll(SERVICES_MS, async () => {
       try {
-        this.catalogue = await request('GET', '/catalogue/v1/services', { params: { limit: SHOWN_SERVICES }, signal });
+        [this.catalogue, this.problems] = await Promise.all([
+          list('services', { limit: SHOWN_SERVICES }, signal),
+          list('problems', { limit: PROBLEMS_LIMIT }, signal),
+        ]);
         this.catalogueError = undefined;
       } catch (error) {
         this.catalogueError = error;
@@ -77,16 +87,18 @@ class OverviewPage extends Page {
       'Overview',
       about && html`Cluster <span class="mono">${about.cluster}</span> · Mooring ${about.version}`,
     );
-    if (!cluster) {
+    // Without the services, the verdict could be too good.
+    if (!cluster || !(this.catalogue || this.catalogueError)) {
       return html`${header}
         <div class="card">${clusterError ? failure(clusterError) : loading()}</div>`;
     }
     const found = findings(cluster);
     return html`${header}
       <div class="card summary">
-        ${verdict(cluster, found, Boolean(clusterError || session.lostSince))} ${this.#figures(cluster)}
+        ${verdict(cluster, found, this.problems?.total ?? 0, Boolean(clusterError || session.lostSince))} ${this.#figures(cluster)}
       </div>
       ${found.map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
+      ${problemsCard(this.problems)}
       <div class="grid">${charts()}</div>
       <div class="grid">
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
@@ -155,12 +167,13 @@ function more(page, text) {
 /**
  * @param {Cluster} cluster
  * @param {import('./overview/health.js').Finding[]} found
+ * @param {number} ailing the services that need attention
  * @param {boolean} stale whether the cluster could not be read again; it is then not called healthy
  */
-function verdict({ members, term }, found, stale) {
+function verdict({ members, term }, found, ailing, stale) {
   const { voters, up, spare } = quorum(members);
   const leader = members.find((member) => member.leader);
-  const tone = stale ? 'plain' : (found.at(0)?.tone ?? 'ok');
+  const tone = stale ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : 'ok'));
   const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Refusing writes' : 'Unavailable' };
   const reserve = spare > 0 ? `, ${spare} to spare` : spare === 0 && voters > 1 ? ', none to spare' : '';
   return html`<div class="verdict tone-${tone}">
@@ -170,7 +183,8 @@ function verdict({ members, term }, found, stale) {
       ${stale
         ? html`<p>The figures on this page are not current.</p>`
         : html`<p>${up} of ${plural(voters, 'voting member')} up${reserve}.</p>
-            <p>${leader ? `${nameOf(leader)} leads in term ${count(term)}.` : 'No member leads.'}</p>`}
+            <p>${leader ? `${nameOf(leader)} leads in term ${count(term)}.` : 'No member leads.'}</p>
+            ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} not well.</p>` : nothing}`}
     </div>
   </div>`;
 }

@@ -1,18 +1,23 @@
 import { html, nothing } from 'lit';
-import { get, request } from '../lib/api.js';
+import { get } from '../lib/api.js';
+import * as catalogue from '../lib/catalogue.js';
 import { Page } from '../lib/element.js';
 import { plural } from '../lib/format.js';
-import { navigate } from '../lib/router.js';
+import { namespace, navigate } from '../lib/router.js';
 import { lines } from '../lib/streams.js';
+import { icon } from '../ui/icons.js';
 import { failure, loading, pageHeader } from '../ui/parts.js';
 import { staleNotice } from '../ui/stale.js';
 import { drain, undrain } from './services/drain.js';
+import { add, remove, weigh } from './services/edit.js';
 import { instancesCard } from './services/instances.js';
 import { serviceList } from './services/list.js';
-import { API, LiveCatalogue, MAX_SERVICES, SERVICES_STEP } from './services/live.js';
+import { LiveCatalogue, MAX_SERVICES, SERVICES_STEP } from './services/live.js';
 import { filterOf, query } from './services/model.js';
 import { notices } from './services/notices.js';
+import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 import './services/timeline.js';
+import { watchersCard } from './services/watchers.js';
 import { welcome } from './services/welcome.js';
 
 /** @import { Dns } from './services/instances.js' */
@@ -28,7 +33,7 @@ const DRAW_MS = 25;
 
 /** The catalogue: services, their instances, and what arrives and leaves. */
 class ServicesPage extends Page {
-  static properties = { findings: { state: true }, dns: { state: true } };
+  static properties = { findings: { state: true }, problems: { state: true }, dns: { state: true }, watchers: { state: true } };
 
   #filter = filterOf(new URLSearchParams());
   #live = new LiveCatalogue(this.#filter, () => this.#draw());
@@ -42,6 +47,10 @@ class ServicesPage extends Page {
     this.findings = {};
     /** @type {Dns | null} */
     this.dns = null;
+    /** @type {catalogue.Problems | undefined} */
+    this.problems = undefined;
+    /** @type {import('./services/watchers.js').Watchers | null} */
+    this.watchers = null;
   }
 
   connectedCallback() {
@@ -49,7 +58,8 @@ class ServicesPage extends Page {
     const { signal } = this;
     signal.addEventListener('abort', () => this.#live.abort());
     let opening = true;
-    lines(`${API}watch`, {
+    lines(`${catalogue.API}watch`, {
+      params: { namespace: namespace() },
       signal,
       onOpen: () => (opening = true),
       onLine: (line) => {
@@ -64,7 +74,7 @@ class ServicesPage extends Page {
     });
     this.poll(REFRESH_MS, async () => {
       if (this.hasUpdated) {
-        await Promise.all([this.#live.refresh(), this.#loadDns()]);
+        await Promise.all([this.#live.refresh(), this.#loadDetails()]);
       }
     });
     this.poll(FINDINGS_MS, () => this.#loadFindings());
@@ -77,7 +87,7 @@ class ServicesPage extends Page {
       this.#filter = filterOf(this.params);
       void this.#live.select(this.#filter);
       if (this.#filter.service !== before) {
-        void this.#loadDns();
+        void this.#loadDetails();
       }
     }
   }
@@ -110,22 +120,25 @@ class ServicesPage extends Page {
     );
   }
 
-  async #loadDns() {
+  async #loadDetails() {
     const { service } = this.#filter;
     if (service) {
       // The page tells of a failure once, when its lists fail.
-      const answer = await get('dns', { service }, { signal: this.signal }).catch(() => null);
-      this.dns = answer ? { ...answer, service } : this.dns;
+      const load = (/** @type {string} */ path) =>
+        get(path, { namespace: namespace(), service }, { signal: this.signal }).then(
+          (answer) => ({ ...answer, service }),
+          () => null,
+        );
+      this.dns = (await load('dns')) ?? this.dns;
+      this.watchers = (await load('watchers')) ?? this.watchers;
     }
   }
 
   /** Each is a supplement, which a user may lack the permission for. */
   async #loadFindings() {
     const list = (/** @type {string} */ path, /** @type {Record<string, boolean>} */ values) =>
-      request('GET', API + path, {
-        params: query({ ...values, limit: FINDINGS_LIMIT }),
-        signal: this.signal,
-      }).catch(() => undefined);
+      catalogue.list(path, query({ ...values, limit: FINDINGS_LIMIT }), this.signal).catch(() => undefined);
+    this.problems = await catalogue.list('problems', { limit: PROBLEMS_LIMIT }, this.signal).catch(() => this.problems);
     const [skipped, orphaned] = await Promise.all([list('skipped', {}), list('controls', { orphaned: true })]);
     this.findings = { ...this.findings, skipped, orphaned };
     const held = await list('instances', { held: true });
@@ -161,11 +174,13 @@ class ServicesPage extends Page {
     const filter = this.#filter;
     const filtered = filter.find !== '' || filter.meta.length > 0;
     const summary = `${plural(services.totalInstances, 'instance')} in ${plural(services.total, 'service')}`;
+    const adding = html`<button @click=${() => this.#after(add(filter.service))}>${icon('plus')} Add an instance</button>`;
     const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}></mc-timeline>`;
     return html`
-      ${pageHeader('Services', filtered ? `${summary} match` : summary)}
+      ${pageHeader('Services', filtered ? `${summary} match` : summary, adding)}
       <div class="stack">
         ${staleNotice(error)}
+        ${problemsCard(this.problems)}
         ${notices(services, this.findings, (control) => this.#after(undrain(control)))}
         ${services.total === 0 && !filtered && !filter.service
           ? html`${welcome()} ${timeline.length ? history : nothing}`
@@ -177,7 +192,10 @@ class ServicesPage extends Page {
                   select: this.#select,
                   drain: (instance) => this.#after(drain(instance)),
                   undrain: (instance) => this.#after(undrain(instance)),
+                  weigh: (instance) => this.#after(weigh(instance)),
+                  remove: (instance) => this.#after(remove(instance)),
                 })}
+                ${watchersCard(this.watchers?.service === filter.service ? this.watchers : null)}
                 ${history}
               </div>
             </div>`}

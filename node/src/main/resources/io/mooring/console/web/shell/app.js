@@ -1,12 +1,13 @@
 import { html, nothing } from 'lit';
 import { Element } from '../lib/element.js';
 import { clock } from '../lib/format.js';
-import { current, href } from '../lib/router.js';
+import { current, href, namespace } from '../lib/router.js';
 import { session } from '../lib/session.js';
 import { icon } from '../ui/icons.js';
 import { empty, failure, loading, notice, pageHeader } from '../ui/parts.js';
 import { checkSession, logOut } from './connection.js';
 import './login.js';
+import './namespaces.js';
 import { isDark, switchTheme } from './theme.js';
 
 const CHECK_MS = 1500;
@@ -29,7 +30,7 @@ class App extends Element {
   #link = current();
   /** @type {import('../lib/element.js').Page | undefined} */
   #page;
-  /** For which page, user and cluster #page was made. After a restore, its revisions mean nothing. */
+  /** For which page, namespace, user and cluster #page was made. After a restore, its revisions mean nothing. */
   #made = '';
   /** @type {Set<string>} pages whose files did not arrive; a browser does not try a module twice */
   #missing = new Set();
@@ -76,7 +77,7 @@ class App extends Element {
     document.title = [title, session.member?.name, 'Mooring'].filter(Boolean).join(' · ');
     const tag = `mc-${page}-page`;
     const ready = session.known && !this.#needsLogin && customElements.get(tag);
-    const wanted = ready ? `${page} ${session.user} ${session.member?.cluster}` : '';
+    const wanted = ready ? `${page} ${namespace()} ${session.user} ${session.member?.cluster}` : '';
     if (wanted !== this.#made) {
       this.#made = wanted;
       this.#page = wanted ? /** @type {import('../lib/element.js').Page} */ (document.createElement(tag)) : undefined;
@@ -102,6 +103,7 @@ class App extends Element {
         <header class="rail">
           <button class="skip" @click=${this.#focusPage}>Skip to the page</button>
           <a class="brand" href=${href('overview')}><img src="logo.svg" width="28" height="28" alt="" />Mooring</a>
+          ${session.known ? html`<mc-namespaces></mc-namespaces>` : nothing}
           <nav aria-label="Pages">
             ${PAGES.map(
               ({ name, title, symbol }) =>

@@ -8,6 +8,7 @@ import { confirm } from '../../ui/dialog.js';
 import { notice, segmented } from '../../ui/parts.js';
 import { toast } from '../../ui/toast.js';
 import { diff } from './diff.js';
+import { checkDocument } from './documents.js';
 import { FORMATS, bytesOfEdited, editable, formatOf, indent, jsonProblem } from './formats.js';
 import { fromTyped, keyView, typed } from './names.js';
 import { save } from './store.js';
@@ -178,7 +179,10 @@ class Editor extends Element {
     try {
       const problem = this.#draft.format === 'json' && jsonProblem(this.#draft.text);
       if (problem) throw new Error(`This is not JSON: ${problem}. Choose Text to save it as it is.`);
-      await this.#save(this.key || fromTyped(this.#draft.name), bytesOfEdited(this.#draft));
+      const key = this.key || fromTyped(this.#draft.name);
+      const value = bytesOfEdited(this.#draft);
+      await checkDocument(key, value);
+      await this.#save(key, value);
     } catch (error) {
       this.problem = explain(error);
     } finally {

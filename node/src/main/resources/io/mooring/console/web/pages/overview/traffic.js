@@ -69,6 +69,30 @@ export class History {
   #readings = [];
 
   /**
+   * Whether readings are missing, as when the page opens or its tab was hidden.
+   *
+   * @param {number} time seconds since 1970
+   */
+  hasGap(time) {
+    return time - (this.#readings.at(-1)?.time ?? 0) > GAP_SECONDS;
+  }
+
+  /**
+   * Begins again with the readings that the members have kept, one for each window.
+   *
+   * @param {Record<string, {samples: {ageSeconds: number, uptimeSeconds: number, traffic: Traffic}[]}>} members by id
+   * @param {number} time seconds since 1970
+   */
+  recall(members, time) {
+    this.points = [];
+    this.#readings = [];
+    const all = Object.entries(members).flatMap(([id, { samples }]) => samples.map((sample, i) => ({ id, ...sample, back: samples.length - i })));
+    for (const [, readings] of [...Map.groupBy(all, ({ back }) => back)].sort(([a], [b]) => b - a)) {
+      this.add(readings, time - Math.max(...readings.map(({ ageSeconds }) => ageSeconds)));
+    }
+  }
+
+  /**
    * @param {Reading[]} members
    * @param {number} time seconds since 1970
    */

@@ -1,11 +1,11 @@
 import { html, nothing } from 'lit';
-import { explain, request } from '../../lib/api.js';
+import { explain } from '../../lib/api.js';
+import * as catalogue from '../../lib/catalogue.js';
 import { session } from '../../lib/session.js';
 import { confirm } from '../../ui/dialog.js';
 import { notice } from '../../ui/parts.js';
 import { toast } from '../../ui/toast.js';
 import { frameworkName } from './labels.js';
-import { API } from './live.js';
 
 /** @import { Instance } from './model.js' */
 
@@ -57,7 +57,7 @@ export async function drain({ service, id, address, framework, status, ownerObey
  * @param {string} service
  */
 function countUp(service) {
-  return request('GET', `${API}instances`, { params: { service, status: 'UP', limit: 1 } }).then(
+  return catalogue.list('instances', { service, status: 'UP', limit: 1 }).then(
     (list) => list.total,
     () => -1,
   );
@@ -85,9 +85,9 @@ export async function undrain({ service, id, address }) {
  * @param {object} body
  * @param {string} done
  */
-async function send(path, body, done) {
+export async function send(path, body, done) {
   try {
-    await request('POST', API + path, { body });
+    await catalogue.change(path, body);
     toast(done, 'ok');
   } catch (error) {
     toast(`Could not ${path}. ${explain(error)}`, 'bad');

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit';
 import { escape, utf8 } from '../../lib/bytes.js';
+import { root } from '../../lib/catalogue.js';
 import { count, duration, plural } from '../../lib/format.js';
 import { href } from '../../lib/router.js';
 import '../../ui/countdown.js';
@@ -17,6 +18,8 @@ import { frameworkName, serviceLink, statusBadge, STATUSES } from './labels.js';
  * @property {(changes: Partial<Filter>) => void} select
  * @property {(instance: Instance) => void} drain
  * @property {(instance: Instance) => void} undrain
+ * @property {(instance: Instance) => void} weigh
+ * @property {(instance: Instance) => void} remove
  */
 
 /** Further entries of the metadata are folded away. */
@@ -30,9 +33,10 @@ const MAX_CHIPS = 4;
  * @param {Options} options
  */
 export function instancesCard(list, filter, options) {
+  const actions = filter.service && html`<a href=${href('keys', { prefix: escape(utf8(`${root()}/config/${filter.service}/`)) })}>Configuration</a>`;
   return html`<div class="instances">
     ${card(
-      { title: filter.service || 'All instances', hint: list ? plural(list.total, 'instance') : '', flush: true },
+      { title: filter.service || 'All instances', hint: list ? plural(list.total, 'instance') : '', actions, flush: true },
       html`${dnsLine(options.dns)} ${filters(filter, options.select)}
       ${!list
         ? loading()
@@ -124,7 +128,8 @@ function instanceTable(list, filter, options) {
       { title: 'Instance', cell: (instance) => identity(instance, filter) },
       { title: 'Status', cell: status },
       { title: 'Metadata', wide: true, cell: (instance) => metadata(instance, filter, options.select) },
-      { title: 'Lease', cell: lease },
+      { title: 'Weight', cell: (instance) => weight(instance, options) },
+      { title: 'Lease or check', cell: lease },
       { title: 'Action', cell: (instance) => action(instance, options) },
     ],
   });
@@ -134,7 +139,7 @@ function instanceTable(list, filter, options) {
  * @param {Instance} instance
  * @param {Filter} filter
  */
-function identity({ service, id, key, address, endpoints, framework, version }, filter) {
+function identity({ service, id, key, address, endpoints, framework, via, version }, filter) {
   return html`<a
       class="mono address"
       href=${href('keys', { key: escape(utf8(key)) })}
@@ -143,15 +148,16 @@ function identity({ service, id, key, address, endpoints, framework, version }, 
     >
     <div class="muted origin">
       ${filter.service ? nothing : html`<a href=${serviceLink(service, filter)}>${service}</a>`}
-      <span>${frameworkName(framework)}</span>
+      <span>${frameworkName(via ?? framework)}</span>
       ${version ? html`<span>${version}</span>` : nothing}
       ${address && id !== address ? html`<span title=${id}>${id}</span>` : nothing}
     </div>`;
 }
 
 /** @param {Instance} instance */
-function status({ status, control }) {
-  const note = control?.drain ? [control.reason, control.by && `by ${control.by}`] : [];
+function status({ status, control, checks }) {
+  const failing = checks.filter((check) => check.status !== 'passing').map((check) => check.reason);
+  const note = control?.drain ? [control.reason, control.by && `by ${control.by}`] : failing;
   return html`${statusBadge(status)}
     <div class="muted note">${note.filter(Boolean).join(', ')}</div>`;
 }
@@ -162,7 +168,7 @@ function status({ status, control }) {
  * @param {Options['select']} select
  */
 function metadata(instance, filter, select) {
-  const chips = Object.entries(instance.metadata).map(([key, value]) => {
+  const chips = Object.entries(instance.metadata).filter(([key]) => key !== 'weight').map(([key, value]) => {
     const entry = `${key}=${value}`;
     return html`<button
       class="chip"
@@ -183,11 +189,41 @@ function metadata(instance, filter, select) {
   </div>`;
 }
 
+/**
+ * @param {Instance} instance
+ * @param {Options} options
+ */
+function weight(instance, { weigh }) {
+  return html`<button
+    class="small quiet num"
+    aria-label="Weight ${instance.weight} of ${instance.address || instance.id}"
+    title="Change the weight"
+    @click=${() => weigh(instance)}
+  >
+    ${instance.weight} ${icon('edit')}
+  </button>`;
+}
+
 /** @param {Instance} instance */
-function lease({ lease }) {
-  if (!lease) {
+function lease({ lease, checks }) {
+  if (!lease && checks.length === 0) {
     return html`<span class="muted">No lease</span>`;
   }
+  return html`${lease ? countdown(lease) : nothing} ${checks.map(check)}`;
+}
+
+/** @param {Instance['checks'][number]} check */
+function check({ id, url, intervalMs, ttlSeconds, status }) {
+  const text = url
+    ? `${url.split(':')[0].toUpperCase()} every ${duration((intervalMs ?? 0) / 1000)}`
+    : ttlSeconds
+      ? `TTL ${duration(ttlSeconds)}`
+      : 'Set by hand';
+  return html`<div class="muted check" title="${url ?? id}: ${status}">${text}</div>`;
+}
+
+/** @param {NonNullable<Instance['lease']>} lease */
+function countdown(lease) {
   if (lease.ttlSeconds === null) {
     return html`<span class="muted">Ended</span>`;
   }
@@ -206,7 +242,8 @@ function lease({ lease }) {
  * @param {Instance} instance
  * @param {Options} options
  */
-function action(instance, { drain, undrain }) {
+function action(instance, { drain, undrain, remove }) {
+  const removable = instance.via || (instance.ownerObeys && !instance.lease);
   const drained = instance.control?.drain;
   const verb = drained ? 'Undrain' : 'Drain';
   return html`<button
@@ -215,7 +252,12 @@ function action(instance, { drain, undrain }) {
     @click=${() => (drained ? undrain(instance) : drain(instance))}
   >
     ${verb}
-  </button>`;
+  </button>
+  ${removable
+    ? html`<button class="small quiet remove" aria-label="Remove ${instance.address || instance.id}" title="Remove" @click=${() => remove(instance)}>
+        ${icon('trash')}
+      </button>`
+    : nothing}`;
 }
 
 /**

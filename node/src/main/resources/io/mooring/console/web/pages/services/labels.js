@@ -7,6 +7,9 @@ import { query } from './model.js';
 /** @type {Record<string, string>} */
 const FRAMEWORKS = {
   mooring: 'Mooring',
+  api: 'Added by hand',
+  eureka: 'Eureka',
+  consul: 'Consul',
   kratos: 'Kratos',
   kitex: 'Kitex',
   hertz: 'Hertz',

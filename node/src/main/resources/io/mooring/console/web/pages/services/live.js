@@ -1,9 +1,8 @@
-import { request } from '../../lib/api.js';
+import * as catalogue from '../../lib/catalogue.js';
 import { changeInstances, changeServices, inScope, query } from './model.js';
 
 /** @import { Change, Filter, Instances, Services } from './model.js' */
 
-export const API = '/catalogue/v1/';
 
 export const SERVICES_STEP = 100;
 export const MAX_SERVICES = 1000;
@@ -163,7 +162,7 @@ export class LiveCatalogue {
    * @param {Parameters<typeof query>[0]} values
    */
   #get(path, values) {
-    return request('GET', API + path, { params: query(values), signal: this.#loading.signal });
+    return catalogue.list(path, query(values), this.#loading.signal);
   }
 }
 

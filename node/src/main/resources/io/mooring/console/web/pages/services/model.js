@@ -19,6 +19,7 @@
  * @property {string} id
  * @property {string} key
  * @property {boolean} drain
+ * @property {number | null} weight
  * @property {string | null} by
  * @property {string | null} reason
  */
@@ -36,6 +37,9 @@
  * @property {Record<string, string>} metadata
  * @property {{id: string, ttlSeconds: number | null, remainingMs?: number, held?: boolean, until?: number} | null} lease
  *   `until` is added here: the deadline on the clock of `performance.now`.
+ * @property {number} weight
+ * @property {string | null} via the API through which a member has registered it
+ * @property {{id: string, url: string | null, intervalMs: number | null, ttlSeconds: number | null, status: string, reason: string}[]} checks
  * @property {boolean} ownerObeys
  * @property {Control | null} control
  */

@@ -1,4 +1,5 @@
 import { html, nothing } from 'lit';
+import { root } from '../../lib/catalogue.js';
 import { session } from '../../lib/session.js';
 import { card, copyButton, empty } from '../../ui/parts.js';
 
@@ -11,7 +12,7 @@ const JAVA = `client.registry().register(
 export function welcome() {
   const user = session.authEnabled ? ' --user NAME' : '';
   const shell = `etcdctl --endpoints ${location.origin}${user} \\
-  put /services/pay/10.0.0.7:9000 \\
+  put ${root()}/services/pay/10.0.0.7:9000 \\
   '{"name":"pay", "Addr":"10.0.0.7:9000",
     "endpoints":["grpc://10.0.0.7:9000"]}'`;
   return html`

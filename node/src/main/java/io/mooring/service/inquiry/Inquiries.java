@@ -1,4 +1,4 @@
-package io.mooring.console;
+package io.mooring.service.inquiry;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Questions of the console to any member, this one included: a browser talks to one member only.
- * The user travels with the question, and the access control of the member that answers checks it.
+ * Questions to any member, this one included: a browser, for example, talks to one member only. The
+ * user travels with the question, and the access control of the member that answers checks it.
  *
  * <p>A question is {@code {topic, user, authRevision, arguments}}, and its response {@code
  * {answer}} or {@code {code, message}}. Members of different releases exchange these, so topics and
@@ -48,7 +48,7 @@ public final class Inquiries {
 
   /** Answers the questions of a topic, on the loop of the context, and completes there. */
   @FunctionalInterface
-  interface Handler {
+  public interface Handler {
     Future<JsonObject> answer(CallContext context, JsonObject arguments);
   }
 
@@ -67,7 +67,7 @@ public final class Inquiries {
   }
 
   /** Adds a topic; its handler runs only for a user who has what it needs. */
-  void answer(String topic, Need need, Handler handler) {
+  public void answer(String topic, Need need, Handler handler) {
     Check.that(topics.put(topic, new Topic(need, handler)) == null, "a topic with two handlers");
   }
 
@@ -77,7 +77,8 @@ public final class Inquiries {
    * @return fails with the member's own error; with {@code UNIMPLEMENTED} if its release lacks the
    *     topic; with {@code UNAVAILABLE} without an answer
    */
-  Future<JsonObject> ask(CallContext context, long member, String topic, JsonObject arguments) {
+  public Future<JsonObject> ask(
+      CallContext context, long member, String topic, JsonObject arguments) {
     if (member == memberId) {
       return answerHere(context, topic, arguments);
     }
@@ -163,7 +164,7 @@ public final class Inquiries {
   }
 
   /** Whether {@link #ask} has failed because the member's release lacks the topic. */
-  static boolean isOlderRelease(Throwable cause) {
+  public static boolean isOlderRelease(Throwable cause) {
     return cause instanceof EtcdException refused && refused.error().code() == Code.UNIMPLEMENTED;
   }
 }

@@ -7,13 +7,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances whose keys may not yet be as their control keys want. Each is in it at most once,
- * so the catalogue's limit bounds it. Any thread.
+ * The instances whose keys may not yet agree with their control keys or TTL checks. Each is in it
+ * at most once, so the catalogue's limit bounds it. Any thread.
  */
-public final class ControlQueue {
+public final class ReconcileQueue {
 
-  private final Queue<ControlTarget> order = new ConcurrentLinkedQueue<>();
-  private final Set<ControlTarget> queued = ConcurrentHashMap.newKeySet();
+  private final Queue<InstanceName> order = new ConcurrentLinkedQueue<>();
+  private final Set<InstanceName> queued = ConcurrentHashMap.newKeySet();
   private volatile Runnable listener = () -> {};
 
   /** Sets what runs after an instance was added. It must return at once. */
@@ -22,16 +22,16 @@ public final class ControlQueue {
   }
 
   /** Adds an instance at the end, unless it is in the queue. */
-  public void add(ControlTarget target) {
-    if (queued.add(target)) {
-      order.add(target);
+  public void add(InstanceName instance) {
+    if (queued.add(instance)) {
+      order.add(instance);
       listener.run();
     }
   }
 
   /** Removes the first instance; null if there is none. The caller reads its keys afterwards. */
-  public @Nullable ControlTarget poll() {
-    ControlTarget first = order.poll();
+  public @Nullable InstanceName poll() {
+    InstanceName first = order.poll();
     if (first != null) {
       queued.remove(first);
     }

@@ -1,0 +1,118 @@
+package io.mooring.cli.cluster;
+
+import io.mooring.client.BlockingClient;
+import io.mooring.client.ClientBuilder;
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The applications of the demo at work: a storefront that follows the other services and keeps
+ * carts, jobs that take turns at a lock, an election, configuration, and a namespace for tests.
+ */
+final class Shop implements AutoCloseable {
+
+  private static final long TICK_MS = 50;
+  private static final long TURN_MS = 4_000;
+  private static final int CARTS = 200;
+  private static final int JOBS = 3;
+
+  private final MooringClient production;
+  private final MooringClient test;
+  private final ScheduledExecutorService clock =
+      Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("demo-shop", true));
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  /** Calls that have no answer yet. A slow machine gets less load. */
+  private final Semaphore calls = new Semaphore(100);
+
+  private long ticks;
+
+  /** Prepares the shop for members with these URLs, separated by commas. */
+  Shop(String endpoints) {
+    ClientBuilder builder =
+        MooringClient.builder().endpoints(endpoints).timeout(Duration.ofSeconds(30));
+    production = builder.build();
+    test = builder.namespace("test").build();
+  }
+
+  /** Writes the first keys, and goes on in the background. Blocks. */
+  void start() {
+    BlockingClient store = production.blocking();
+    store.put("/config/application/application.yml", "logging:\n  level:\n    root: info\n");
+    store.put("/config/payment/application.yml", "payment:\n  provider: acme\n  timeout: 2s\n");
+    store.put("/config/payment,canary/payment/timeout", "5s");
+    store.put("/namespaces/test/config/payment/application.yml", "payment:\n  provider: sandbox\n");
+    var unused =
+        store.register(ServiceInstance.builder("storefront", "http://10.0.5.1:8080").build());
+    Services.NAMES.forEach(production.registry()::discover);
+    for (String name : List.of("cart", "payment")) {
+      unused =
+          test.blocking()
+              .register(
+                  ServiceInstance.builder(name, "http://10.9.0.1:8080")
+                      .version("2.0.0-rc")
+                      .build());
+    }
+    for (int job = 1; job <= JOBS; job++) {
+      takeTurns();
+      var unusedLeader = production.election("/elections/scheduler").campaign("scheduler-" + job);
+    }
+    later(TICK_MS, this::tick);
+  }
+
+  private void takeTurns() {
+    var unused =
+        production
+            .lock("/locks/invoices")
+            .acquire()
+            .whenComplete(
+                (hold, error) ->
+                    later(
+                        TURN_MS,
+                        () -> {
+                          if (hold != null) {
+                            var unusedRelease = hold.closeAsync();
+                          }
+                          takeTurns();
+                        }));
+  }
+
+  /** Some hundred requests a second, in waves. */
+  private void tick() {
+    later(TICK_MS, this::tick);
+    double wave = 1 + 0.4 * Math.sin(ticks++ / 150.0);
+    for (int i = 0; i < 10 * wave && calls.tryAcquire(); i++) {
+      String key = "/shop/carts/" + random.nextInt(CARTS);
+      CompletableFuture<?> call =
+          random.nextInt(5) == 0
+              ? production.put(key, "{\"items\":" + random.nextInt(1, 9) + "}")
+              : production.get(key);
+      var unused = call.whenComplete((result, error) -> calls.release());
+    }
+  }
+
+  private void later(long ms, Runnable task) {
+    try {
+      var unused = clock.schedule(task, ms, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException closed) {
+      // The demo is ending.
+    }
+  }
+
+  @Override
+  public void close() {
+    clock.shutdown();
+    production.close();
+    test.close();
+  }
+}

@@ -1,0 +1,74 @@
+package io.mooring.cli.inspect;
+
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.ConnectionOptions;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Auth;
+import io.mooring.client.KeyRange;
+import io.mooring.client.Permission;
+import io.mooring.client.internal.Namespace;
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring auth namespace}. It works with etcd, too. */
+@CommandLine.Command(
+    name = "namespace",
+    description = {
+      "Makes a role for the services and the configuration of one namespace.",
+      "",
+      "It may be run again, for example to grant the role to a further user."
+    })
+final class NamespaceRoleCommand implements Command {
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "the namespace, such as test")
+  private String name = "";
+
+  @Option(names = "--read-only", order = 1, description = "only discovers, and reads")
+  private boolean readOnly;
+
+  @Option(
+      names = "--grant",
+      order = 2,
+      paramLabel = "USER",
+      description = "gives the role to a user; may be repeated")
+  private List<String> users = new ArrayList<>();
+
+  @Mixin private ConnectionOptions options = new ConnectionOptions();
+
+  @Override
+  public int run(Invocation invocation) {
+    Namespace namespace = Values.namespace(name);
+    String role = (readOnly ? "namespace-reader:" : "namespace:") + name;
+    Permission.Access access = readOnly ? Permission.Access.READ : Permission.Access.READ_WRITE;
+    List<String> prefixes =
+        namespace.isDefault()
+            ? List.of(
+                namespace.serving(), Namespace.RESERVED, namespace.config(), namespace.clients())
+            : List.of(namespace.root() + "/");
+    try (RemoteCluster cluster = options.open(invocation)) {
+      Auth auth = cluster.client().auth();
+      if (!cluster.await(auth.roles()).contains(role)) {
+        cluster.await(auth.addRole(role));
+      }
+      for (String prefix : prefixes) {
+        cluster.await(auth.grantPermission(role, Permission.of(access, KeyRange.prefix(prefix))));
+      }
+      users.forEach(user -> cluster.await(auth.grantRole(user, role)));
+    }
+    invocation
+        .out()
+        .println(
+            "the role "
+                + role
+                + " may read"
+                + (readOnly ? " " : " and write ")
+                + String.join(", ", prefixes));
+    return 0;
+  }
+}

@@ -1,0 +1,138 @@
+package io.mooring.cli.inspect;
+
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring register}. */
+@CommandLine.Command(
+    name = "register",
+    description = {
+      "Adds an instance that cannot register itself, such as a database.",
+      "",
+      "It stays until it is deregistered, and is up while its checks pass. Probes need the members'"
+          + " --health-check-networks. Registering the same id again replaces the instance."
+    })
+public final class RegisterCommand extends ClientCommand {
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "the service")
+  private String name = "";
+
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      paramLabel = "ENDPOINT",
+      description = "a URL such as postgres://10.0.0.7:5432; the main one first")
+  private List<String> endpoints = new ArrayList<>();
+
+  @Option(names = "--id", order = 1, paramLabel = "ID", description = "of the instance [HOST:PORT]")
+  private @Nullable String id;
+
+  @Option(
+      names = "--check",
+      order = 2,
+      paramLabel = "URL",
+      description = "probes an http, https, tcp, grpc or grpcs URL; may be repeated")
+  private List<String> urls = new ArrayList<>();
+
+  @Option(
+      names = "--interval",
+      order = 3,
+      paramLabel = "DURATION",
+      description = "between two probes [10s]")
+  private @Nullable String interval;
+
+  @Option(names = "--timeout", order = 4, paramLabel = "DURATION", description = "of a probe [2s]")
+  private @Nullable String timeout;
+
+  @Option(
+      names = "--ttl",
+      order = 5,
+      paramLabel = "DURATION",
+      description = "a check that must be renewed within this time, at /catalogue/v1/renew")
+  private @Nullable String ttl;
+
+  @Option(
+      names = "--remove-after",
+      order = 6,
+      paramLabel = "DURATION",
+      description = "deregisters the instance when a check has failed for so long [never]")
+  private @Nullable String removeAfter;
+
+  @Option(
+      names = "--meta",
+      order = 7,
+      paramLabel = "KEY=VALUE",
+      description = "an entry of the metadata, such as zone=eu-1 or weight=10; may be repeated")
+  private Map<String, String> metadata = new TreeMap<>();
+
+  @Option(
+      names = "--lease",
+      order = 8,
+      paramLabel = "ID",
+      description = "the instance ends with this lease, in hexadecimal")
+  private @Nullable String lease;
+
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    JsonObject body =
+        new JsonObject()
+            .put("namespace", namespace.get().name())
+            .put("service", name)
+            .put("id", id)
+            .put("endpoints", new JsonArray(endpoints))
+            .put("metadata", new JsonObject(new TreeMap<>(metadata)))
+            .put("lease", lease)
+            .put("checks", checks());
+    JsonObject instance = CatalogueHttp.post(cluster, "register", body).getJsonObject("instance");
+    if (instance == null) {
+      invocation.err().println("mooring: the instance is stored, but the catalogue is full");
+      return 1;
+    }
+    String line = name + " " + instance.getString("id") + " is " + instance.getString("status");
+    invocation.out().println(json() ? SafeText.json(instance) : SafeText.of(line));
+    return 0;
+  }
+
+  private JsonArray checks() {
+    if (urls.isEmpty()
+        && (interval != null || timeout != null || (removeAfter != null && ttl == null))) {
+      throw UsageException.syntax("--interval, --timeout and --remove-after need a check");
+    }
+    JsonArray checks = new JsonArray();
+    for (String url : urls) {
+      checks.add(
+          check()
+              .put("id", urls.size() == 1 ? null : url)
+              .put("url", url)
+              .put("interval", millis("interval", interval))
+              .put("timeout", millis("timeout", timeout)));
+    }
+    return ttl == null ? checks : checks.add(check().put("ttl", millis("ttl", ttl)));
+  }
+
+  private JsonObject check() {
+    return new JsonObject().put("removeAfter", millis("remove-after", removeAfter));
+  }
+
+  private static @Nullable String millis(String option, @Nullable String text) {
+    return text == null ? null : Values.duration(option, text).toMillis() + "ms";
+  }
+}

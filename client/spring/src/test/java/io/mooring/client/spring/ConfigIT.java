@@ -1,0 +1,189 @@
+package io.mooring.client.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.client.Delete;
+import io.mooring.client.Put;
+import io.mooring.client.Txn;
+import io.mooring.testkit.MooringCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.context.refresh.ContextRefresher;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+
+class ConfigIT extends StarterFixture {
+
+  private static final String DOCUMENT = "/config/shop/application.yml";
+
+  @ConfigurationProperties("shop")
+  static class Settings {
+    private volatile int limit;
+
+    public int getLimit() {
+      return limit;
+    }
+
+    public void setLimit(int limit) {
+      this.limit = limit;
+    }
+  }
+
+  @EnableConfigurationProperties(Settings.class)
+  static class Beans {
+    @Bean
+    @RefreshScope
+    Supplier<String> greeting(@Value("${shop.greeting:none}") String text) {
+      return () -> text;
+    }
+  }
+
+  private ConfigurableApplicationContext start(String location, String... arguments) {
+    return run(
+        application("spring.application.name=shop", "spring.config.import=" + location)
+            .properties(arguments)
+            .sources(Beans.class));
+  }
+
+  private static Object greeting(ConfigurableApplicationContext context) {
+    return context.getBean("greeting", Supplier.class).get();
+  }
+
+  private void put(String key, String value) {
+    mooring.put(key, value).join();
+  }
+
+  @Test
+  void directoriesOverrideEachOtherAndChangesArriveTogether() {
+    put(
+        "/config/application/shared.properties",
+        "\ufeffa=shared\r\nb=shared\nc=shared\nd=größe\nmy-name=shared");
+    put("/config/application/list.yaml", "hosts: [x, y, z]");
+    put("/config/application,eu/a", "shared-eu");
+    put("/config/application,eu/b", "shared-eu");
+    put(
+        DOCUMENT,
+        "b: own\n"
+            + "c: own\n"
+            + "myName: own\n"
+            + "hosts: [w]\n"
+            + "---\n"
+            + "spring.config.activate.on-profile: us\n"
+            + "b: us");
+    put("/config/shop,eu/c", "own-eu");
+    put("/config/shop-admin/a", "other");
+    put("/config/kafka/brokers/first", "k1");
+    put("/namespaces/test/config/shop/a", "other");
+    ConfigurableApplicationContext context =
+        start("mooring:,mooring:kafka", "spring.profiles.active=eu");
+    Environment environment = context.getEnvironment();
+    assertThat(
+            Stream.of("a", "b", "c", "d", "my-name", "brokers.first").map(environment::getProperty))
+        .containsExactly("shared-eu", "own", "own-eu", "größe", "own", "k1");
+    assertThat(Binder.get(environment).bind("hosts", String[].class).get()).containsExactly("w");
+
+    List<Set<String>> events = new CopyOnWriteArrayList<>();
+    context.addApplicationListener(
+        event -> {
+          if (event instanceof EnvironmentChangeEvent change) {
+            events.add(change.getKeys());
+          }
+        });
+    mooring
+        .execute(
+            Txn.of(
+                Put.of("/config/application/shop/limit", "5"),
+                Put.of("/config/shop/shop/greeting", "hello"),
+                Delete.key("/config/kafka/brokers/first")))
+        .join();
+    soon().until(() -> greeting(context), "hello"::equals);
+    assertThat(context.getBean(Settings.class).getLimit()).isEqualTo(5);
+    assertThat(events).containsExactly(Set.of("shop.limit", "shop.greeting", "brokers.first"));
+  }
+
+  @Test
+  @Tag("long")
+  void aBadDocumentOrValueKeepsTheLastGoodOnes() {
+    put(DOCUMENT, "shop: {greeting: good, limit: 1}");
+    ConfigurableApplicationContext context = start("mooring:");
+    put(DOCUMENT, "shop: {greeting: [");
+    put("/config/shop/marker", "1");
+    soon().until(() -> context.getEnvironment().containsProperty("marker"));
+    assertThat(greeting(context)).isEqualTo("good");
+    assertThat(greeting(start("mooring:"))).as("a new instance").isEqualTo("good");
+    context.getBean(ContextRefresher.class).refresh();
+    assertThat(greeting(context)).isEqualTo("good");
+
+    AtomicInteger refreshes = new AtomicInteger();
+    context.addApplicationListener(
+        event ->
+            refreshes.addAndGet(
+                event.getClass().getSimpleName().startsWith("RefreshScope") ? 1 : 0));
+    put(DOCUMENT, "shop: {greeting: bad, limit: many}");
+    soon().until(() -> refreshes.get() > 0);
+    assertThat(greeting(context)).isEqualTo("good");
+    assertThat(context.getBean(Settings.class).getLimit()).isOne();
+    put(DOCUMENT, "shop: {greeting: better, limit: 2}");
+    soon().until(() -> greeting(context), "better"::equals);
+
+    put("/config/shop/new.yml", "just a text");
+    assertThatThrownBy(() -> start("optional:mooring:"))
+        .hasStackTraceContaining("/config/shop/new.yml does not parse");
+  }
+
+  @Test
+  @Tag("long")
+  void withoutMooringOnlyAnOptionalImportStartsAndItCatchesUp(MooringCluster cluster) {
+    put("/namespaces/test/config/shop/shop/greeting", "late");
+    cluster.member(0).pause();
+    assertThatThrownBy(() -> start("mooring:", "mooring.timeout=1s"))
+        .hasStackTraceContaining("import optional:mooring:");
+    assertThat(
+            run(application("spring.config.import=mooring:", "mooring.enabled=false")).isRunning())
+        .isTrue();
+    ConfigurableApplicationContext context =
+        start("optional:mooring:", "mooring.timeout=2s", "mooring.namespace=test");
+    assertThat(greeting(context)).isEqualTo("none");
+    cluster.member(0).resume();
+    soon().until(() -> greeting(context), "late"::equals);
+
+    cluster.member(0).pause();
+    context.getBean(ContextRefresher.class).refresh();
+    assertThat(greeting(context)).isEqualTo("late");
+    cluster.member(0).resume();
+  }
+
+  @Test
+  @Tag("long")
+  void mooringOverridesTheFilesOfTheApplication(@TempDir Path directory) throws IOException {
+    Files.writeString(
+        directory.resolve("application.properties"),
+        "spring.config.import=mooring:\na=file\nb=file");
+    Files.writeString(directory.resolve("application-eu.properties"), "b=file-eu\nc=file-eu");
+    put("/config/application/a", "stored");
+    put("/config/application/b", "stored");
+    Environment environment =
+        run(application("spring.profiles.active=eu", "spring.config.location=" + directory + "/"))
+            .getEnvironment();
+    assertThat(Stream.of("a", "b", "c").map(environment::getProperty))
+        .containsExactly("stored", "stored", "file-eu");
+  }
+}

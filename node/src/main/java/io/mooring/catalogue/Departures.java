@@ -1,0 +1,51 @@
+package io.mooring.catalogue;
+
+import io.mooring.api.storage.tree.PersistentTree;
+import io.mooring.api.storage.tree.TreeEditor;
+import io.mooring.base.Limits;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The last departure from each service that has no instance left; the oldest give way. One thread.
+ */
+final class Departures {
+
+  private final long maxBytes;
+  private final Map<ServiceName, Change> oldestFirst = new LinkedHashMap<>();
+  private final TreeEditor<Change> byName = PersistentTree.<Change>empty().edit();
+  private long bytes;
+
+  Departures(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /** Takes note of a change, after which its service may be empty. */
+  void note(Change change, boolean empty) {
+    forget(change.service());
+    if (empty) {
+      oldestFirst.put(change.service(), change);
+      byName.put(change.service().key(), change);
+      bytes += change.sizeBytes();
+    }
+    while (oldestFirst.size() > Limits.CATALOGUE_VANISHED_SERVICES || bytes > maxBytes) {
+      forget(oldestFirst.keySet().iterator().next());
+    }
+  }
+
+  private void forget(ServiceName service) {
+    Change departure = oldestFirst.remove(service);
+    if (departure != null) {
+      byName.remove(service.key());
+      bytes -= departure.sizeBytes();
+    }
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  PersistentTree<Change> publish() {
+    return byName.freeze();
+  }
+}

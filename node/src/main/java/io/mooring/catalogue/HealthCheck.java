@@ -1,0 +1,158 @@
+package io.mooring.catalogue;
+
+import io.mooring.base.Limits;
+import io.mooring.client.internal.CheckResults;
+import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One check of an instance, with its latest result: an element of {@code checks} in its value. It
+ * has a probe, or a TTL within which it must be renewed, or else a status that is set by hand.
+ *
+ * @param id unique within the instance
+ * @param ttlSeconds 0 for none
+ * @param leaseId that of a TTL check's key; 0 once it has run out
+ * @param removeAfterMs the instance is removed when the check has been critical for so long; 0 for
+ *     never
+ * @param reason why it has its status; never a text of the probed server
+ */
+public record HealthCheck(
+    String id,
+    @Nullable Probe probe,
+    long ttlSeconds,
+    long leaseId,
+    long removeAfterMs,
+    State state,
+    String reason) {
+
+  static final int MAX_REASON_CHARS = 256;
+  private static final long MAX_SECONDS = TimeUnit.DAYS.toSeconds(365);
+
+  /** The status of a check. */
+  public enum State {
+    /** There has been no result yet; the instance is starting. */
+    PENDING,
+    PASSING,
+    /** The instance stays up. */
+    WARNING,
+    /** The instance is down. */
+    CRITICAL;
+
+    private final String text = name().toLowerCase(Locale.ROOT);
+
+    /** Returns the word in values and APIs. */
+    public String text() {
+      return text;
+    }
+
+    /** Returns the state with a {@link #text}, or null. */
+    public static @Nullable State named(String text) {
+      return Stream.of(values()).filter(state -> state.text.equals(text)).findAny().orElse(null);
+    }
+  }
+
+  /** Throws {@link IllegalArgumentException} with the rule that an argument breaks. */
+  public HealthCheck {
+    Probe.require(
+        ServiceName.isSegment(id.replace('/', '_')),
+        "the id of a check must be text without control characters");
+    Probe.require(probe == null || ttlSeconds == 0, "a check has a URL or a TTL, not both");
+    Probe.require(
+        ttlSeconds >= 0
+            && ttlSeconds <= MAX_SECONDS
+            && removeAfterMs >= 0
+            && removeAfterMs / 1_000 <= MAX_SECONDS,
+        "the times of a check must be at most 365 days");
+    if (reason.length() > MAX_REASON_CHARS) {
+      boolean inPair = Character.isHighSurrogate(reason.charAt(MAX_REASON_CHARS - 1));
+      reason = reason.substring(0, inPair ? MAX_REASON_CHARS - 1 : MAX_REASON_CHARS);
+    }
+  }
+
+  /** Returns this check with another result. */
+  public HealthCheck with(State next, String why) {
+    return new HealthCheck(id, probe, ttlSeconds, leaseId, removeAfterMs, next, why);
+  }
+
+  /** Returns this check on another lease. */
+  public HealthCheck onLease(long lease) {
+    return new HealthCheck(id, probe, ttlSeconds, lease, removeAfterMs, state, reason);
+  }
+
+  /** Returns whether another check tests the same thing, so that its result holds for this one. */
+  public boolean continues(HealthCheck other) {
+    return id.equals(other.id)
+        && (probe == null
+            ? other.probe == null
+            : other.probe != null && probe.url().equals(other.probe.url()));
+  }
+
+  /** Returns the checks in the value of an instance. Whatever else is in that field is ignored. */
+  public static List<HealthCheck> allOf(JsonObject instance) {
+    Map<String, HealthCheck> checks = new LinkedHashMap<>();
+    for (JsonObject json : CheckResults.checks(instance)) {
+      HealthCheck check = parse(json);
+      if (check != null && checks.size() < Limits.INSTANCE_CHECKS) {
+        checks.putIfAbsent(check.id, check);
+      }
+    }
+    return List.copyOf(checks.values());
+  }
+
+  private static @Nullable HealthCheck parse(JsonObject json) {
+    State state = State.named(Fields.text(json, CheckResults.STATUS));
+    String lease = Fields.text(json, "lease");
+    try {
+      return new HealthCheck(
+          Fields.text(json, json.containsKey("id") ? "id" : "url"),
+          json.containsKey("url") ? Probe.parse(json) : null,
+          Fields.number(json, "ttlSeconds", 0),
+          lease.isEmpty() ? 0 : Long.parseUnsignedLong(lease, 16),
+          Fields.number(json, "removeAfterMs", 0),
+          state == null ? State.PENDING : state,
+          Fields.text(json, CheckResults.REASON));
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
+  }
+
+  /** Returns the check as it is stored. */
+  public JsonObject toJson() {
+    JsonObject json = new JsonObject().put("id", id);
+    if (probe != null) {
+      json.mergeIn(probe.toJson());
+    }
+    if (ttlSeconds > 0) {
+      json.put("ttlSeconds", ttlSeconds);
+    }
+    if (leaseId != 0) {
+      json.put("lease", Long.toHexString(leaseId));
+    }
+    if (removeAfterMs > 0) {
+      json.put("removeAfterMs", removeAfterMs);
+    }
+    return json.put(CheckResults.STATUS, state.text()).put(CheckResults.REASON, reason);
+  }
+
+  /** Estimates its heap. */
+  int sizeBytes() {
+    int own = 160 + id.length() + reason.length();
+    if (probe == null) {
+      return own;
+    }
+    Probe.Options options = probe.options();
+    return own
+        + 96
+        + probe.url().length()
+        + options.body().length()
+        + options.headers().entrySet().stream()
+            .mapToInt(header -> 128 + header.getKey().length() + header.getValue().length())
+            .sum();
+  }
+}

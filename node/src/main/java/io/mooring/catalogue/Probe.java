@@ -1,0 +1,159 @@
+package io.mooring.catalogue;
+
+import io.mooring.base.Check;
+import io.mooring.base.Limits;
+import io.vertx.core.json.JsonObject;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/**
+ * How a member tests an instance.
+ *
+ * @param url with the scheme http, https, tcp, grpc or grpcs; for gRPC the path names the service
+ * @param passes results in a row after which a check passes
+ * @param failures results in a row after which it is critical
+ */
+public record Probe(
+    String url, long intervalMs, long timeoutMs, int passes, int failures, Options options) {
+
+  public static final long DEFAULT_INTERVAL_MS = 10_000;
+  public static final long DEFAULT_TIMEOUT_MS = 2_000;
+
+  private static final Set<String> SCHEMES = Set.of("http", "https", "tcp", "grpc", "grpcs");
+  private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9!#$%&'*+.^_`|~-]+");
+  private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
+  private static final Set<String> FRAMING =
+      Set.of("content-length", "transfer-encoding", "connection", "upgrade", "expect");
+  private static final int MAX_IN_A_ROW = 100;
+
+  /**
+   * The request of an HTTP probe, and TLS.
+   *
+   * @param verify whether the JVM must trust the certificate, and that must name the host
+   * @param serverName replaces the host of the URL in TLS; may be empty
+   */
+  public record Options(
+      String method,
+      Map<String, String> headers,
+      String body,
+      boolean redirects,
+      boolean verify,
+      String serverName) {
+
+    public static final Options DEFAULT = new Options("GET", Map.of(), "", true, true, "");
+
+    /**
+     * Throws {@link IllegalArgumentException} for what would not stay in its place in a request.
+     */
+    public Options {
+      require(
+          method.matches("[A-Z]{1,16}") && !method.equals("CONNECT"),
+          "the method of a check must be one such as GET or HEAD");
+      headers.forEach(
+          (name, value) ->
+              require(
+                  TOKEN.matcher(name).matches()
+                      && PRINTABLE.matcher(value).matches()
+                      && !FRAMING.contains(name.toLowerCase(Locale.ROOT)),
+                  "a header of a check must be printable ASCII, and not frame the request"));
+      require(serverName.matches("[\\w.-]{0,253}"), "the server name of a check is no host name");
+    }
+  }
+
+  /** Throws {@link IllegalArgumentException} with the rule that an argument breaks. */
+  public Probe {
+    Endpoint target = Endpoint.parse(url);
+    require(
+        target != null
+            && SCHEMES.contains(target.scheme())
+            && target.port() > 0
+            && url.matches("[a-z]+://[^/?#@%]++(?:[/?#][!-~]*+)?"),
+        "the URL of a check must be like http://HOST:PORT/PATH, https://..., tcp://HOST:PORT,"
+            + " grpc://HOST:PORT/SERVICE or grpcs://..., in ASCII and without a user");
+    require(
+        intervalMs >= 1_000 && intervalMs <= TimeUnit.DAYS.toMillis(1),
+        "the interval of a check must be from 1s to 24h");
+    require(
+        timeoutMs > 0 && timeoutMs <= TimeUnit.SECONDS.toMillis(Limits.PROBE_TIMEOUT_SECONDS),
+        "the timeout of a check must be from 1ms to " + Limits.PROBE_TIMEOUT_SECONDS + "s");
+    require(
+        Math.min(passes, failures) >= 1 && Math.max(passes, failures) <= MAX_IN_A_ROW,
+        "the results in a row must be from 1 to " + MAX_IN_A_ROW);
+  }
+
+  static void require(boolean condition, String rule) {
+    if (!condition) {
+      throw new IllegalArgumentException(rule);
+    }
+  }
+
+  /** Returns the same probe of another URL. */
+  public Probe at(String other, Options otherOptions) {
+    return new Probe(other, intervalMs, timeoutMs, passes, failures, otherOptions);
+  }
+
+  /** Returns where it connects. */
+  public Endpoint target() {
+    return Check.present(Endpoint.parse(url), "a checked URL");
+  }
+
+  /** Returns the path and the query of the URL, with a leading slash. */
+  public String path() {
+    String rest = url.substring(url.indexOf("://") + 3);
+    int start = 0;
+    while (start < rest.length() && "/?#".indexOf(rest.charAt(start)) < 0) {
+      start++;
+    }
+    int fragment = rest.indexOf('#');
+    String path = rest.substring(start, fragment < 0 ? rest.length() : fragment);
+    return path.startsWith("/") ? path : "/" + path;
+  }
+
+  /**
+   * Reads the fields of a stored check.
+   *
+   * @throws IllegalArgumentException if they are malformed
+   */
+  public static Probe parse(JsonObject json) {
+    Options options =
+        new Options(
+            json.getValue("method") instanceof String method ? method : "GET",
+            Fields.strings(json, "headers"),
+            Fields.text(json, "body"),
+            !Boolean.FALSE.equals(json.getValue("redirects")),
+            !Boolean.FALSE.equals(json.getValue("verify")),
+            Fields.text(json, "serverName"));
+    return new Probe(
+        Fields.text(json, "url"),
+        Fields.number(json, "intervalMs", DEFAULT_INTERVAL_MS),
+        Fields.number(json, "timeoutMs", DEFAULT_TIMEOUT_MS),
+        Fields.atLeast(Integer.MIN_VALUE, json.getValue("passes"), 1),
+        Fields.atLeast(Integer.MIN_VALUE, json.getValue("failures"), 1),
+        options.equals(Options.DEFAULT) ? Options.DEFAULT : options);
+  }
+
+  /** Returns the fields of a stored check, without those that have their defaults. */
+  public JsonObject toJson() {
+    JsonObject json = new JsonObject().put("url", url).put("intervalMs", intervalMs);
+    putUnless(json, "timeoutMs", timeoutMs, DEFAULT_TIMEOUT_MS);
+    putUnless(json, "passes", passes, 1);
+    putUnless(json, "failures", failures, 1);
+    putUnless(json, "method", options.method, "GET");
+    putUnless(json, "headers", new JsonObject(new TreeMap<>(options.headers)), new JsonObject());
+    putUnless(json, "body", options.body, "");
+    putUnless(json, "redirects", options.redirects, true);
+    putUnless(json, "verify", options.verify, true);
+    putUnless(json, "serverName", options.serverName, "");
+    return json;
+  }
+
+  private static void putUnless(JsonObject json, String name, Object value, Object usual) {
+    if (!value.equals(usual)) {
+      json.put(name, value);
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.mooring.catalogue;
+
+import io.mooring.api.storage.tree.TreeCursor;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A service that needs an operator's eye.
+ *
+ * @param tally its instances; none if it has vanished
+ * @param example the instance that explains the problem best
+ * @param unixMs when it vanished; otherwise 0
+ */
+public record Problem(ServiceName service, Kind kind, Tally tally, Instance example, long unixMs) {
+
+  /** For how long a service without instances is a problem; after that it counts as retired. */
+  private static final long VANISHED_MS = TimeUnit.MINUTES.toMillis(15);
+
+  /** The worst first. */
+  public enum Kind {
+    /** It has instances, and none of them is up. */
+    UNAVAILABLE,
+    /** It has lost its last instance lately. */
+    VANISHED,
+    /** Some of its instances are down. */
+    DEGRADED;
+
+    /** Returns the word in the API and in metrics. */
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** Returns the problems of all namespaces as a reader sees them, the worst first. */
+  public static List<Problem> allOf(CatalogueView view, Selection selection, long nowMs) {
+    List<Problem> problems = new ArrayList<>();
+    for (TreeCursor<Service> all = view.services().cursor(); all.next(); ) {
+      Service service = all.value();
+      Tally tally =
+          service.up().size() == service.instances().size() ? null : selection.count(service);
+      if (tally != null
+          && tally.total() > 0
+          && (tally.with(Status.UP) == 0 || tally.with(Status.DOWN) > 0)) {
+        Kind kind = tally.with(Status.UP) == 0 ? Kind.UNAVAILABLE : Kind.DEGRADED;
+        problems.add(new Problem(service.fullName(), kind, tally, example(service, selection), 0));
+      }
+    }
+    for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
+      Change left = all.value();
+      if (nowMs - left.unixMs() < VANISHED_MS && selection.has(left.instance())) {
+        problems.add(
+            new Problem(
+                left.service(), Kind.VANISHED, new Tally(), left.instance(), left.unixMs()));
+      }
+    }
+    problems.sort(Comparator.comparing(Problem::kind));
+    return problems;
+  }
+
+  private static Instance example(Service service, Selection selection) {
+    List<Instance> ailing = new ArrayList<>();
+    selection.and(instance -> instance.status() != Status.UP).forEach(service, ailing::add);
+    return ailing.stream()
+        .filter(it -> it.status() == Status.DOWN)
+        .findFirst()
+        .orElse(ailing.get(0));
+  }
+}

@@ -1,0 +1,38 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.mooring.client.internal.Namespace;
+import io.mooring.machine.mvcc.KeyRange;
+
+/** The name of a service, which is unique within its namespace. */
+public record ServiceName(Namespace namespace, String name) {
+
+  /** No name has a control character, so all of the default namespace sort after this one. */
+  private static final String MARK = "\1";
+
+  /** Returns a name in the default namespace. */
+  public static ServiceName of(String name) {
+    return new ServiceName(Namespace.DEFAULT, name);
+  }
+
+  /** Returns its place among the services of a view, where those of a namespace stand together. */
+  public byte[] key() {
+    return (namespace.isDefault() ? name : MARK + namespace.name() + MARK + name).getBytes(UTF_8);
+  }
+
+  /** Returns the range of the {@link #key}s of a namespace. */
+  static KeyRange keysOf(Namespace namespace) {
+    return namespace.isDefault()
+        ? new KeyRange(new byte[] {' '}, null, false)
+        : KeyRange.ofPrefix(ByteString.copyFrom(new ServiceName(namespace, "").key()));
+  }
+
+  /** Returns whether a text can be the name of a service, or the id of an instance, in a key. */
+  public static boolean isSegment(String text) {
+    return !text.isEmpty()
+        && text.chars().noneMatch(c -> c == '/' || Character.isISOControl(c))
+        && UTF_8.newEncoder().canEncode(text);
+  }
+}

@@ -1,0 +1,106 @@
+package io.mooring.catalogue.control;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.ReconcileQueue;
+import io.mooring.eventloop.Loop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies drains, weights and the end of TTL checks to the keys of instances, so that they reach
+ * every reader of those keys even if the instance hangs.
+ *
+ * <p>Every member does so, and for control keys also the instance's own client. Their writes are
+ * conditional and have the same result, so the first succeeds and the others change nothing. It
+ * therefore does not matter which member leads, or whether that one has a catalogue.
+ *
+ * <p>One for each member, confined to one loop.
+ */
+public final class Reconciler {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
+
+  /** The drain of a whole fleet must not crowd out the requests of clients. */
+  private static final int MAX_ACTIVE = 32;
+
+  private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final Loop loop;
+  private final InstanceRegistrar registrar;
+  private final ReconcileQueue queue;
+  private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
+  private int active;
+  private boolean warned;
+
+  public Reconciler(Loop loop, InstanceRegistrar registrar, ReconcileQueue queue) {
+    this.loop = loop;
+    this.registrar = registrar;
+    this.queue = queue;
+  }
+
+  /** Begins to work through the queue. */
+  public void start() {
+    queue.setListener(() -> loop.execute(this::pump));
+    pump();
+  }
+
+  /** Returns a future for the moment at which the queue is empty, and nothing is under way. */
+  public Future<Void> idle() {
+    Promise<Void> idle = loop.promise();
+    awaitingIdle.add(idle);
+    pump();
+    return idle.future();
+  }
+
+  private void pump() {
+    for (InstanceName next; active < MAX_ACTIVE && (next = queue.poll()) != null; ) {
+      InstanceName instance = next;
+      active++;
+      registrar
+          .reconcile(instance)
+          .onComplete(
+              done -> {
+                warned &= done.failed();
+                if (done.succeeded() ? done.result() : givesUp(done.cause())) {
+                  loop.execute(this::release);
+                } else {
+                  var unused = loop.timer(RETRY_NS, () -> retry(instance));
+                }
+              });
+    }
+    if (active == 0) {
+      List<Promise<Void>> idle = List.copyOf(awaitingIdle);
+      awaitingIdle.clear();
+      idle.forEach(Promise::complete);
+    }
+  }
+
+  private boolean givesUp(Throwable cause) {
+    if (cause instanceof EtcdException refused && refused.error() == EtcdError.STOPPED) {
+      return true; // the next start finds the instance again
+    }
+    if (!warned) {
+      warned = true;
+      LOG.warn(
+          "cannot apply a drain, a weight or a check yet; trying again: {}", cause.getMessage());
+    }
+    return false;
+  }
+
+  private void retry(InstanceName instance) {
+    queue.add(instance);
+    release();
+  }
+
+  private void release() {
+    active--;
+    pump();
+  }
+}

@@ -1,0 +1,182 @@
+package io.mooring.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.Layout;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Source;
+import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.client.internal.Namespace;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.net.web.ApiCall;
+import io.mooring.service.inquiry.Inquiries;
+import io.mooring.watch.WatchHub;
+import io.mooring.watch.WatchingStream;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Who watches a service, on any member. A Java client that registers a service watches that one's
+ * control keys on the same stream, so its stream tells which application it is. Any thread.
+ */
+public final class ServiceWatchers {
+
+  private static final String TOPIC = "watchers";
+  private static final int MAX_ROWS = 200;
+  private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+
+  private final List<WatchHub> hubs;
+  private final List<Source> sources;
+
+  /**
+   * Creates the inquiry of a member.
+   *
+   * @param hubs one for each client loop; hubs may be added later
+   */
+  public ServiceWatchers(List<WatchHub> hubs, List<Source> sources) {
+    this.hubs = hubs;
+    this.sources =
+        sources.stream().filter(source -> !source.prefix().startsWith(Namespace.RESERVED)).toList();
+  }
+
+  /** Any user may ask: the member that asks sees to what the user may know. */
+  public void addTo(Inquiries inquiries) {
+    inquiries.answer(
+        TOPIC,
+        Need.USER,
+        (context, asked) ->
+            streams(
+                context.loop(),
+                new Namespace(asked.getString("namespace")),
+                asked.getJsonArray("prefixes").stream()
+                    .map(text -> prefix(text.toString()))
+                    .toList()));
+  }
+
+  private static KeyRange prefix(String prefix) {
+    return KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
+  }
+
+  private Future<JsonObject> streams(Loop caller, Namespace namespace, List<KeyRange> keys) {
+    KeyRange controls = prefix(namespace.control());
+    List<Future<List<WatchingStream>>> parts = new ArrayList<>();
+    for (WatchHub hub : hubs) {
+      Promise<List<WatchingStream>> found = caller.promise();
+      parts.add(found.future());
+      hub.loop()
+          .execute(
+              () ->
+                  found.complete(
+                      WatchingStream.of(hub, keys, range -> controls.contains(range.from()))));
+    }
+    return Future.all(parts)
+        .map(
+            done -> {
+              List<WatchingStream> all =
+                  parts.stream().flatMap(part -> part.result().stream()).toList();
+              List<JsonObject> rows =
+                  all.stream().limit(MAX_ROWS).map(stream -> row(stream, namespace, keys)).toList();
+              return JsonObject.of("total", all.size(), "watchers", new JsonArray(rows));
+            });
+  }
+
+  private static JsonObject row(WatchingStream stream, Namespace namespace, List<KeyRange> keys) {
+    int start = namespace.control().length();
+    List<String> registers =
+        stream.others().stream()
+            .map(range -> new String(range.from(), UTF_8).substring(start).split("/", 2)[0])
+            .distinct()
+            .limit(MAX_ROWS)
+            .toList();
+    // Some frameworks leave out the last slash of the prefix.
+    boolean byName =
+        stream.watched().stream()
+            .anyMatch(
+                range ->
+                    keys.stream()
+                        .anyMatch(
+                            own ->
+                                own.overlaps(range)
+                                    && range.from().length >= own.from().length - 1));
+    return JsonObject.of(
+        "address",
+        stream.address(),
+        "user",
+        stream.user(),
+        "services",
+        new JsonArray(registers),
+        "byName",
+        byName);
+  }
+
+  /** Adds the route, for those who may read the service's keys. */
+  void addTo(ApiRoutes api, Console.Parts parts) {
+    api.get(
+        "watchers",
+        Need.USER,
+        call ->
+            parts.catalogue().reader(call.context()).compose(reader -> ask(call, parts, reader)));
+  }
+
+  private Future<JsonObject> ask(
+      ApiCall call, Console.Parts parts, CatalogueService.Reader reader) {
+    ServiceName service = call.arguments().service();
+    List<String> prefixes =
+        sources.stream()
+            .filter(source -> source.isIn(service.namespace()) && source.layout() != Layout.SKYDNS)
+            .map(source -> source.prefixOf(service))
+            .filter(text -> reader.mayRead(prefix(text)))
+            .toList();
+    if (prefixes.isEmpty()) {
+      throw EtcdError.PERMISSION_DENIED.exception();
+    }
+    JsonObject question =
+        JsonObject.of("namespace", service.namespace().name(), "prefixes", new JsonArray(prefixes));
+    return parts
+        .cluster()
+        .askAll(call.context(), reader.view().members(), TOPIC, question, TIMEOUT_NS)
+        .map(
+            answers -> {
+              JsonArray rows = new JsonArray();
+              for (JsonObject answer : answers.values()) {
+                answer
+                    .getJsonArray("watchers")
+                    .forEach(
+                        row -> rows.add(visible((JsonObject) row, service.namespace(), reader)));
+              }
+              return JsonObject.of(
+                  "watchers",
+                  rows,
+                  "total",
+                  answers.values().stream().mapToInt(it -> it.getInteger("total")).sum(),
+                  "silentMembers",
+                  reader.view().members().list().size() - answers.size());
+            });
+  }
+
+  private static JsonObject visible(
+      JsonObject row, Namespace namespace, CatalogueService.Reader reader) {
+    List<Object> services =
+        row.getJsonArray("services").stream()
+            .filter(
+                name ->
+                    reader.mayRead(prefix(Namespace.prefix(namespace.serving(), name.toString()))))
+            .toList();
+    boolean root =
+        Authorizer.isRoot(
+            reader.view().auth(), new Caller(reader.user(), reader.view().auth().revision()));
+    return row.put("services", new JsonArray(services))
+        .put("user", root ? row.getString("user") : "");
+  }
+}

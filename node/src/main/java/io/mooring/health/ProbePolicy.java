@@ -1,0 +1,228 @@
+package io.mooring.health;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.Check;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Probe;
+import io.mooring.config.Network;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.net.dial.HostResolver;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides to which addresses a probe may connect. Any thread. */
+public final class ProbePolicy {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ProbePolicy.class);
+
+  /** "This host", and the metadata services of clouds that are not link-local. */
+  private static final List<Network> FORBIDDEN =
+      Stream.of("0.0.0.0/8", "100.100.100.200", "168.63.129.16", "fd00:ec2::254", "fd20:ce::254")
+          .map(text -> Check.present(Network.parse(text), "a network"))
+          .toList();
+
+  private final List<Network> networks;
+  private final Set<Integer> ownPorts;
+  private final Supplier<MemberTable> members;
+  private final HostResolver resolver;
+  private final AtomicReference<@Nullable Members> known = new AtomicReference<>();
+  private final AtomicLong quietUntilNs = new AtomicLong(System.nanoTime());
+
+  /** The hosts of a membership, and the ports that are closed to probes on each of them. */
+  private record Members(MemberTable table, Set<String> hosts, Set<Integer> ports) {}
+
+  /**
+   * Creates the policy of a member.
+   *
+   * @param ownPorts all on which it listens; the other members are taken to have them, too
+   */
+  public ProbePolicy(
+      List<Network> networks,
+      Set<Integer> ownPorts,
+      Supplier<MemberTable> members,
+      HostResolver resolver) {
+    this.networks = networks;
+    this.ownPorts = ownPorts;
+    this.members = members;
+    this.resolver = resolver;
+  }
+
+  boolean isOff() {
+    return networks.isEmpty();
+  }
+
+  /**
+   * Fails with an error for the caller, and logs it, if one of an instance's probes would not be
+   * made. A name that does not resolve yet passes.
+   */
+  public Future<?> admit(Context context, List<HealthCheck> checks) {
+    List<Future<?>> all = new ArrayList<>();
+    for (HealthCheck check : checks) {
+      Probe probe = check.probe();
+      if (probe != null) {
+        all.add(
+            addresses(context, probe.target())
+                .recover(
+                    cause ->
+                        cause instanceof NotProbedException
+                            ? Future.failedFuture(refuse(cause))
+                            : Future.succeededFuture()));
+      }
+    }
+    return Future.all(all);
+  }
+
+  private EtcdException refuse(Throwable cause) {
+    warn("a registration is refused: " + cause.getMessage());
+    return new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
+        .exception();
+  }
+
+  /** Logs at most once a minute, since one cause concerns many instances. */
+  void warn(String text) {
+    long nowNs = System.nanoTime();
+    long untilNs = quietUntilNs.get();
+    if (nowNs - untilNs >= 0
+        && quietUntilNs.compareAndSet(untilNs, nowNs + TimeUnit.MINUTES.toNanos(1))) {
+      LOG.warn("{}", text);
+    }
+  }
+
+  /**
+   * Resolves a target. The caller connects to the result, and never resolves the name again.
+   *
+   * @return the allowed addresses; fails with a {@link NotProbedException} if there is none, or as
+   *     the resolver does
+   */
+  Future<List<InetAddress>> addresses(Context context, Endpoint target) {
+    if (isOff()) {
+      return Future.failedFuture(
+          new NotProbedException(
+              "probes are off until --health-check-networks names the networks"));
+    }
+    return resolver
+        .resolve(context, target.host())
+        .compose(
+            resolved ->
+                memberAddresses(context, target.port())
+                    .map(taken -> allowed(target, resolved, taken)));
+  }
+
+  private List<InetAddress> allowed(
+      Endpoint target, List<InetAddress> resolved, Predicate<InetAddress> isMember) {
+    List<InetAddress> allowed = new ArrayList<>(1);
+    String refusal = null;
+    for (InetAddress address : resolved) {
+      String own = refusal(address, isMember);
+      if (own == null) {
+        allowed.add(address);
+      } else if (refusal == null) {
+        refusal = own;
+      }
+    }
+    if (allowed.isEmpty()) {
+      throw new NotProbedException(target.address() + " may not be probed: " + refusal);
+    }
+    return allowed;
+  }
+
+  private @Nullable String refusal(InetAddress given, Predicate<InetAddress> isMember) {
+    InetAddress address = unmapped(given);
+    if (address.isLinkLocalAddress()
+        || address.isAnyLocalAddress()
+        || address.isMulticastAddress()
+        || isIn(FORBIDDEN, address)) {
+      return "its address is link-local, or otherwise reserved";
+    }
+    if (!isIn(networks, address)) {
+      return "its address is outside --health-check-networks";
+    }
+    return isMember.test(address) ? "it is a port of a member" : null;
+  }
+
+  private static boolean isIn(List<Network> networks, InetAddress address) {
+    return networks.stream().anyMatch(network -> network.contains(address));
+  }
+
+  /** An IPv4 address in the form of IPv6 reaches the same host. */
+  private static InetAddress unmapped(InetAddress address) {
+    try {
+      return address instanceof Inet6Address
+          ? InetAddress.getByAddress(address.getAddress())
+          : address;
+    } catch (UnknownHostException e) {
+      throw new IllegalStateException("an address of another length", e);
+    }
+  }
+
+  /** Returns the test of whether a member may listen on a port at an address. */
+  private Future<Predicate<InetAddress>> memberAddresses(Context context, int port) {
+    Members now = members();
+    if (!now.ports.contains(port)) {
+      return Future.succeededFuture(address -> false);
+    }
+    List<Future<List<InetAddress>>> hosts =
+        now.hosts.stream().map(host -> resolver.resolve(context, host)).toList();
+    return Future.all(hosts)
+        .<Predicate<InetAddress>>map(
+            all ->
+                address ->
+                    isLocal(address)
+                        || hosts.stream().anyMatch(host -> host.result().contains(address)))
+        .recover(unknown -> Future.succeededFuture(address -> true));
+  }
+
+  private static boolean isLocal(InetAddress address) {
+    try {
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (SocketException e) {
+      return true;
+    }
+  }
+
+  private Members members() {
+    MemberTable table = members.get();
+    Members last = known.get();
+    if (last != null && last.table.equals(table)) {
+      return last;
+    }
+    Set<String> hosts = new HashSet<>();
+    Set<Integer> ports = new HashSet<>(ownPorts);
+    for (Member member : table.list()) {
+      Stream.concat(member.getPeerURLsList().stream(), member.getClientURLsList().stream())
+          .map(Endpoint::parse)
+          .forEach(
+              url -> {
+                if (url != null && url.scheme().startsWith("http")) {
+                  hosts.add(url.host());
+                  ports.add(url.port());
+                }
+              });
+    }
+    Members now = new Members(table, hosts, ports);
+    known.set(now);
+    return now;
+  }
+}

@@ -1,0 +1,337 @@
+package io.mooring.health;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mooring.api.health.HealthCheckRequest;
+import io.mooring.api.health.HealthCheckResponse;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Probe;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.dial.ConnectFailure;
+import io.mooring.net.dial.HostResolver;
+import io.netty.channel.ChannelException;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.HttpClientConnection;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpConnectOptions;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.ConnectOptions;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.SocketAddress;
+import java.net.BindException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.UnknownHostException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Makes probes, each over a connection of its own. Confined to one loop. */
+final class Prober {
+
+  private static final int MAX_REDIRECTS = 5;
+
+  /** A body is read and dropped, so that the server can finish it. A longer one is cut off. */
+  private static final int MAX_BODY_BYTES = 64 << 10;
+
+  private static final int GRPC_PREFIX_BYTES = 5;
+
+  /** Each needs a client of Vert.x of its own. */
+  private record Kind(boolean http2, boolean tls, boolean verify) {}
+
+  private final VertxLoop loop;
+  private final Vertx vertx;
+  private final ProbePolicy policy;
+  private final Map<Kind, HttpClientAgent> clients = new HashMap<>();
+  private @Nullable NetClient sockets;
+
+  /** The clients that it creates end with the verticle of the loop. */
+  Prober(VertxLoop loop, ProbePolicy policy) {
+    this.loop = loop;
+    this.vertx = loop.context().owner();
+    this.policy = policy;
+  }
+
+  /** Returns the verdict within the probe's timeout, or fails with a {@link NotProbedException}. */
+  Future<Verdict> probe(Probe probe) {
+    return new Attempt(probe).start();
+  }
+
+  /** One probe, with its redirects. */
+  private final class Attempt {
+    private final Probe first;
+    private final Promise<Verdict> result = loop.promise();
+    private @Nullable HttpConnection connection;
+    private Verdict atTimeout;
+    private int redirects;
+
+    Attempt(Probe probe) {
+      first = probe;
+      atTimeout = Verdict.critical("no answer within " + probe.timeoutMs() + " ms");
+    }
+
+    Future<Verdict> start() {
+      Loop.Timer timeout =
+          loop.timer(
+              TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()),
+              () -> result.tryComplete(atTimeout));
+      send(first).onComplete(result::tryComplete, this::failed);
+      return result
+          .future()
+          .andThen(
+              done -> {
+                timeout.cancel();
+                close();
+              });
+    }
+
+    private void close() {
+      if (connection != null) {
+        var unused = connection.close();
+        connection = null;
+      }
+    }
+
+    /** The message of a failure may quote the server, so only its class counts. */
+    private void failed(Throwable cause) {
+      if (cause instanceof NotProbedException && redirects > 0) {
+        result.tryComplete(Verdict.critical("it redirects to an address that may not be probed"));
+      } else if (cause instanceof NotProbedException) {
+        result.tryFail(cause);
+      } else if (cause instanceof HostResolver.BusyException
+          || cause instanceof ChannelException
+          || cause instanceof BindException) {
+        result.tryFail(new NotProbedException("the member lacks sockets or lookups for probes"));
+      } else {
+        result.tryComplete(Verdict.critical(reason(cause)));
+      }
+    }
+
+    private Future<Verdict> send(Probe probe) {
+      Endpoint target = probe.target();
+      return policy
+          .addresses(loop.context(), target)
+          .compose(addresses -> send(probe, target, addresses));
+    }
+
+    private Future<Verdict> send(Probe probe, Endpoint target, List<InetAddress> addresses) {
+      if (result.future().isComplete()) {
+        return result.future();
+      }
+      SocketAddress address =
+          SocketAddress.inetSocketAddress(new InetSocketAddress(addresses.get(0), target.port()));
+      Future<Verdict> verdict =
+          switch (target.scheme()) {
+            case "tcp" -> tcp(address);
+            case "grpc", "grpcs" ->
+                connect(probe, target, address).compose(open -> grpc(open, probe));
+            default -> connect(probe, target, address).compose(open -> http(open, probe));
+          };
+      return addresses.size() == 1
+          ? verdict
+          : verdict.recover(
+              cause ->
+                  cause instanceof SocketException
+                      ? send(probe, target, addresses.subList(1, addresses.size()))
+                      : Future.failedFuture(cause));
+    }
+
+    private Future<Verdict> tcp(SocketAddress address) {
+      if (sockets == null) {
+        sockets = vertx.createNetClient();
+      }
+      return sockets
+          .connect(
+              new ConnectOptions().setRemoteAddress(address).setTimeout((int) first.timeoutMs()))
+          .onSuccess(NetSocket::close)
+          .map(Verdict.PASSING);
+    }
+
+    private Future<HttpClientConnection> connect(
+        Probe probe, Endpoint target, SocketAddress address) {
+      Probe.Options options = probe.options();
+      boolean tls = target.scheme().endsWith("s");
+      String host = tls && !options.serverName().isEmpty() ? options.serverName() : target.host();
+      return clients
+          .computeIfAbsent(
+              new Kind(target.scheme().startsWith("grpc"), tls, options.verify()), this::newClient)
+          .connect(
+              new HttpConnectOptions()
+                  .setServer(address)
+                  .setHost(host.contains(":") ? "[" + host + "]" : host)
+                  .setPort(target.port())
+                  .setConnectTimeout(probe.timeoutMs()))
+          .onSuccess(
+              open -> {
+                connection = open.exceptionHandler(lost -> {}); // the request fails, too
+                if (result.future().isComplete()) {
+                  close();
+                }
+              });
+    }
+
+    private HttpClientAgent newClient(Kind kind) {
+      return vertx.createHttpClient(
+          new HttpClientOptions()
+              .setProtocolVersion(kind.http2 ? HttpVersion.HTTP_2 : HttpVersion.HTTP_1_1)
+              .setHttp2ClearTextUpgrade(false)
+              .setKeepAlive(false)
+              .setSsl(kind.tls)
+              .setUseAlpn(kind.tls && kind.http2)
+              .setForceSni(kind.tls)
+              .setTrustAll(!kind.verify)
+              .setVerifyHost(kind.verify));
+    }
+
+    private Future<Verdict> http(HttpClientConnection open, Probe probe) {
+      Probe.Options options = probe.options();
+      RequestOptions request =
+          new RequestOptions()
+              .setMethod(HttpMethod.valueOf(options.method()))
+              .setURI(probe.path())
+              .putHeader(HttpHeaders.USER_AGENT, "Mooring Health Check")
+              .putHeader(HttpHeaders.ACCEPT, "*/*");
+      options.headers().forEach(request::putHeader);
+      return open.request(request)
+          .compose(sent -> options.body().isEmpty() ? sent.send() : sent.send(options.body()))
+          .compose(response -> judge(probe, response));
+    }
+
+    private Future<Verdict> judge(Probe probe, HttpClientResponse response) {
+      int status = response.statusCode();
+      String location = response.getHeader(HttpHeaders.LOCATION);
+      response.exceptionHandler(lost -> {});
+      if (status / 100 == 3 && location != null && probe.options().redirects()) {
+        close();
+        Probe next = redirected(probe, location);
+        return next == null || ++redirects > MAX_REDIRECTS
+            ? Future.succeededFuture(Verdict.critical("its redirects cannot be followed"))
+            : send(next);
+      }
+      atTimeout =
+          status / 100 == 2
+              ? Verdict.PASSING
+              : new Verdict(
+                  status == 429 ? HealthCheck.State.WARNING : HealthCheck.State.CRITICAL,
+                  "HTTP " + status);
+      return body(response).map(atTimeout).otherwise(atTimeout);
+    }
+
+    private Future<Verdict> grpc(HttpClientConnection open, Probe probe) {
+      byte[] message =
+          HealthCheckRequest.newBuilder()
+              .setService(probe.path().substring(1))
+              .build()
+              .toByteArray();
+      RequestOptions request =
+          new RequestOptions()
+              .setMethod(HttpMethod.POST)
+              .setURI("/grpc.health.v1.Health/Check")
+              .putHeader(HttpHeaders.CONTENT_TYPE, "application/grpc")
+              .putHeader("te", "trailers");
+      return open.request(request)
+          .compose(
+              sent ->
+                  sent.send(
+                      Buffer.buffer()
+                          .appendByte((byte) 0)
+                          .appendInt(message.length)
+                          .appendBytes(message)))
+          .compose(response -> body(response).map(body -> judgeGrpc(response, body)));
+    }
+  }
+
+  private static Future<Buffer> body(HttpClientResponse response) {
+    Buffer body = Buffer.buffer();
+    Promise<Buffer> read = Promise.promise();
+    response.handler(
+        part -> {
+          if (body.length() + part.length() > MAX_BODY_BYTES) {
+            read.tryComplete(body);
+          } else {
+            body.appendBuffer(part);
+          }
+        });
+    response.end().onComplete(end -> read.tryComplete(body), read::tryFail);
+    return read.future();
+  }
+
+  /** Returns the probe of the place to which a response leads; null if that is no HTTP URL. */
+  private static @Nullable Probe redirected(Probe probe, String location) {
+    try {
+      Endpoint from = probe.target();
+      String url =
+          new URI(from.scheme() + "://" + from.address() + probe.path())
+              .resolve(new URI(location))
+              .toString();
+      Endpoint to = Endpoint.parse(url);
+      // Headers may hold a password, and must not reach another server.
+      Probe.Options elsewhere =
+          new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
+      return to != null && to.scheme().startsWith("http")
+          ? probe.at(url, to.equals(from) ? probe.options() : elsewhere)
+          : null;
+    } catch (URISyntaxException | IllegalArgumentException malformed) {
+      return null;
+    }
+  }
+
+  private static Verdict judgeGrpc(HttpClientResponse response, Buffer body) {
+    String code =
+        Objects.requireNonNullElse(
+            response.getTrailer("grpc-status"), String.valueOf(response.getHeader("grpc-status")));
+    if (!code.equals("0")) {
+      return Verdict.critical(
+          code.matches("[0-9]{1,2}") ? "gRPC status " + code : "the answer is not gRPC");
+    }
+    try {
+      HealthCheckResponse.ServingStatus status =
+          HealthCheckResponse.parseFrom(
+                  body.getBytes(Math.min(GRPC_PREFIX_BYTES, body.length()), body.length()))
+              .getStatus();
+      return status == HealthCheckResponse.ServingStatus.SERVING
+          ? Verdict.PASSING
+          : Verdict.critical("gRPC health " + status);
+    } catch (InvalidProtocolBufferException e) {
+      return Verdict.critical("the answer is not gRPC");
+    }
+  }
+
+  private static String reason(Throwable cause) {
+    if (cause instanceof UnknownHostException) {
+      return "its host name does not resolve";
+    }
+    if (cause instanceof SSLException) {
+      return "the TLS handshake failed";
+    }
+    if (ConnectFailure.isRefused(cause)) {
+      return "connection refused";
+    }
+    return cause instanceof ConnectException
+            || cause instanceof NoRouteToHostException
+            || cause instanceof TimeoutException
+        ? "its host does not answer"
+        : "the connection ended without a valid answer";
+  }
+}

@@ -1,0 +1,83 @@
+package io.mooring.member;
+
+import io.mooring.auth.Logins;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.console.HeldLeases;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.health.CheckMeter;
+import io.mooring.health.ProbePolicy;
+import io.mooring.health.RegistryVerticle;
+import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.metrics.CatalogueMetrics;
+import io.mooring.net.catalogue.CatalogueApi;
+import io.mooring.net.catalogue.CatalogueRoutes;
+import io.mooring.net.catalogue.Controls;
+import io.mooring.net.catalogue.Registrations;
+import io.mooring.net.dial.HostResolver;
+import io.mooring.net.grpc.CallDispatcher;
+import io.mooring.read.ReaderPool;
+import io.mooring.service.ServiceFactory;
+import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.inquiry.Inquiries;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/** What the APIs of the registry share between all loops of a member, and their metrics. */
+final class RegistryParts {
+
+  private final Catalogue catalogue;
+  private final ProbePolicy policy;
+  private final PasswordLogins logins;
+  private final RegistryVerticle verticle;
+  private final AtomicInteger streams = new AtomicInteger();
+  private final ServiceFactory services;
+
+  RegistryParts(
+      MemberCore core,
+      Catalogue catalogue,
+      ServiceFactory services,
+      Logins logins,
+      Supplier<Inquiries> inquiries) {
+    this.catalogue = catalogue;
+    this.services = services;
+    this.policy =
+        new ProbePolicy(
+            core.config().catalogue().probedNetworks(),
+            ListenAddresses.ports(core.config()),
+            () -> core.apply().view().members(),
+            HostResolver.SYSTEM);
+    this.logins = new PasswordLogins(core.raft(), logins.passwords());
+    CheckMeter meter = new CheckMeter();
+    RegistryVerticle.Cluster cluster =
+        new RegistryVerticle.Cluster(
+            core.info().memberId(), core.raft(), core.raft().links(), inquiries);
+    this.verticle =
+        new RegistryVerticle(
+            new RegistryVerticle.Parts(cluster, catalogue, policy, services::registrar, meter));
+    CatalogueMetrics.register(core.metrics(), catalogue, streams::get);
+    CatalogueMetrics.registerChecks(core.metrics(), meter);
+  }
+
+  RegistryVerticle verticle() {
+    return verticle;
+  }
+
+  PasswordLogins logins() {
+    return logins;
+  }
+
+  /** Builds what serves the JSON API on a client loop. */
+  CatalogueRoutes.Handlers handlers(
+      VertxLoop loop,
+      CatalogueService service,
+      ReaderPool readers,
+      HeldLeases held,
+      CallDispatcher calls) {
+    return new CatalogueRoutes.Handlers(
+        new CatalogueApi(
+            loop, new CatalogueApi.Shared(catalogue, readers, held::ask, streams), service, calls),
+        new Controls(loop, catalogue, service),
+        new Registrations(loop, catalogue, service, services.registrar(loop), policy));
+  }
+}

@@ -1,0 +1,59 @@
+import { html, nothing } from 'lit';
+import { count, plural } from '../../lib/format.js';
+import { card, table } from '../../ui/parts.js';
+import { serviceLink } from './labels.js';
+
+/** @typedef {{address: string, user: string, services: string[], byName: boolean}} Watcher */
+/** @typedef {{service: string, total: number, silentMembers: number, watchers: Watcher[]}} Watchers */
+
+const SHOWN_HOSTS = 4;
+
+/**
+ * Who watches the selected service, by application.
+ *
+ * @param {Watchers | null} list
+ */
+export function watchersCard(list) {
+  if (!list) {
+    return nothing;
+  }
+  const groups = [...Map.groupBy(list.watchers, ({ services, user, byName }) => JSON.stringify([services, user, byName]))];
+  groups.sort(([a], [b]) => a.localeCompare(b));
+  const notes = [
+    list.total > list.watchers.length && `The first ${count(list.watchers.length)} are shown.`,
+    list.silentMembers > 0 && `${plural(list.silentMembers, 'member')} did not answer.`,
+    'Clients that use DNS or poll are not known.',
+  ];
+  return html`<div class="watchers">
+    ${card(
+      { title: 'Watched by', hint: plural(list.total, 'client'), flush: true },
+      html`${groups.length
+          ? table({
+              label: 'Watchers',
+              rows: groups,
+              key: ([key]) => key,
+              columns: [
+                { title: 'Application', wide: true, cell: ([, [first]]) => application(first) },
+                { title: 'Clients', numeric: true, cell: ([, all]) => count(all.length) },
+                { title: 'Hosts', wide: true, optional: true, cell: ([, all]) => hosts(all) },
+              ],
+            })
+          : nothing}
+        <p class="muted">${notes.filter(Boolean).join(' ')}</p>`,
+    )}
+  </div>`;
+}
+
+/** @param {Watcher} watcher */
+function application({ services, user, byName }) {
+  const names = services.map((name, i) => html`${i ? ', ' : ''}<a href=${serviceLink(name)}>${name}</a>`);
+  const notes = [user && `user ${user}`, !byName && 'watches all services'].filter(Boolean).join(', ');
+  return html`${names.length ? names : 'Not registered'} <span class="muted">${notes}</span>`;
+}
+
+/** @param {Watcher[]} all */
+function hosts(all) {
+  const addresses = [...new Set(all.map(({ address }) => address).filter(Boolean))].sort();
+  const more = addresses.length - SHOWN_HOSTS;
+  return html`<span class="mono">${addresses.slice(0, SHOWN_HOSTS).join(', ')}</span>${more > 0 ? ` and ${count(more)} more` : ''}`;
+}

@@ -1,0 +1,76 @@
+import { html, nothing } from 'lit';
+import { live } from 'lit/directives/live.js';
+import { request } from '../lib/api.js';
+import { API } from '../lib/catalogue.js';
+import { Element } from '../lib/element.js';
+import { plural } from '../lib/format.js';
+import { current, namespace, navigate } from '../lib/router.js';
+import { ask } from '../ui/form.js';
+
+const REFRESH_MS = 3000;
+
+/** No name of a namespace has such a character. */
+const OTHER = '+';
+
+/** The switch between the namespaces of the registry. */
+class Namespaces extends Element {
+  static properties = { known: { state: true } };
+
+  constructor() {
+    super();
+    /** @type {{name: string, problems: number}[] | null} null without a catalogue */
+    this.known = null;
+  }
+
+  connectedCallback() {
+    super.connectedCallback();
+    const { signal } = this;
+    addEventListener('hashchange', () => this.requestUpdate(), { signal });
+    this.poll(REFRESH_MS, async () => {
+      // The pages tell of a failure.
+      const answer = await request('GET', `${API}namespaces`, { signal }).catch(() => null);
+      this.known = answer?.namespaces ?? this.known;
+    });
+  }
+
+  render() {
+    if (!this.known) {
+      return nothing;
+    }
+    const problems = new Map(this.known.map((each) => [each.name, each.problems]));
+    const names = [...new Set(['default', ...problems.keys(), namespace()])];
+    return html`<label class="namespaces">
+      <span>Namespace</span>
+      <select @change=${this.#choose}>
+        ${names.map(
+          (name) =>
+            html`<option value=${name} .selected=${live(name === namespace())}>
+              ${name}${problems.get(name) ? ` (${plural(problems.get(name) ?? 0, 'problem')})` : ''}
+            </option>`,
+        )}
+        <option value=${OTHER}>Another one…</option>
+      </select>
+    </label>`;
+  }
+
+  /** @param {Event} event */
+  async #choose(event) {
+    const { value } = /** @type {HTMLSelectElement} */ (event.target);
+    const { page } = current();
+    const open = (/** @type {string} */ name) => navigate(page, { namespace: name });
+    if (value !== OTHER) {
+      open(value);
+      return;
+    }
+    await ask({
+      title: 'Open a namespace',
+      text: 'A namespace exists as soon as something is registered in it.',
+      fields: [{ name: 'name', label: 'Name', required: true, pattern: '(?!-)[a-z0-9\\-]{1,63}(?<!-)', hint: 'Small letters, digits and hyphens' }],
+      action: 'Open',
+      submit: ({ name }) => open(name),
+    });
+    this.requestUpdate();
+  }
+}
+
+customElements.define('mc-namespaces', Namespaces);

@@ -1,0 +1,180 @@
+package io.mooring.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.catalogue.Probe;
+import io.mooring.config.Network;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.net.dial.HostResolver;
+import io.mooring.testing.TestNode;
+import io.mooring.testing.Tools;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Probes of a server of this test, which is at 127.0.0.1: the only address that may be probed. */
+class ProberTest {
+
+  private static final String SECRET = "secret-text";
+  private static final List<String> SEEN = new CopyOnWriteArrayList<>();
+
+  private static Vertx vertx;
+  private static VertxLoop loop;
+  private static Prober prober;
+  private static int port;
+  private static int otherPort;
+  private static int junkPort;
+
+  @BeforeAll
+  static void start() {
+    vertx = Vertx.vertx();
+    loop = new VertxLoop(vertx.getOrCreateContext());
+    prober =
+        new Prober(
+            loop,
+            new ProbePolicy(
+                List.of(Network.parse("127.0.0.1")),
+                Set.of(),
+                () -> MemberTable.EMPTY,
+                HostResolver.SYSTEM));
+    port = listen();
+    otherPort = listen();
+    junkPort =
+        vertx
+            .createNetServer()
+            .connectHandler(socket -> socket.write(SECRET + " x y\r\n\r\n"))
+            .listen(0, "127.0.0.1")
+            .await()
+            .actualPort();
+  }
+
+  private static int listen() {
+    return vertx
+        .createHttpServer()
+        .requestHandler(ProberTest::serve)
+        .listen(Tools.freePort(), "127.0.0.1")
+        .await()
+        .actualPort();
+  }
+
+  @AfterAll
+  static void stop() {
+    vertx.close().await();
+  }
+
+  private static void serve(HttpServerRequest request) {
+    SEEN.add(request.method() + " " + request.uri() + " " + request.getHeader("Token"));
+    HttpServerResponse response = request.response();
+    switch (request.path()) {
+      case "/hang" -> {}
+      case "/endless" -> response.setChunked(true).write(SECRET.repeat(10_000));
+      case "/loop" -> response.setStatusCode(302).putHeader("Location", "loop").end();
+      case "/to" ->
+          response.setStatusCode(307).putHeader("Location", request.getParam("url")).end();
+      case "/grpc.health.v1.Health/Check" -> request.body().onSuccess(body -> grpc(body, response));
+      default ->
+          response
+              .setStatusCode(Integer.parseInt(request.path().substring(1)))
+              .setStatusMessage(SECRET)
+              .end(SECRET);
+    }
+  }
+
+  private static void grpc(Buffer body, HttpServerResponse response) {
+    response.putHeader("content-type", "application/grpc");
+    if (body.toString().endsWith("unknown")) {
+      response.putHeader("grpc-status", "5").putHeader("grpc-message", SECRET).end();
+    } else {
+      byte status = (byte) (body.toString().endsWith("sick") ? 2 : 1);
+      response
+          .putTrailer("grpc-status", "0")
+          .end(Buffer.buffer(new byte[] {0, 0, 0, 0, 2, 8, status}));
+    }
+  }
+
+  private static String probe(String url, long timeoutMs, Probe.Options options) {
+    String target =
+        url.replace("HERE", "127.0.0.1:" + port)
+            .replace("OTHER", "127.0.0.1:" + otherPort)
+            .replace("JUNK", "127.0.0.1:" + junkPort)
+            .replace("CLOSED", "127.0.0.1:" + Tools.freePort());
+    Promise<Verdict> verdict = Promise.promise();
+    loop.execute(
+        () -> prober.probe(new Probe(target, 1_000, timeoutMs, 1, 1, options)).onComplete(verdict));
+    return verdict
+        .future()
+        .map(it -> (it.state().text() + " " + it.reason()).strip())
+        .otherwise(cause -> "not probed")
+        .await();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          http://HERE/200                           | passing
+          http://HERE/429                           | warning HTTP 429
+          http://HERE/503                           | critical HTTP 503
+          http://HERE/endless                       | passing
+          http://HERE/to?url=/200                   | passing
+          http://HERE/to?url=http://OTHER/500       | critical HTTP 500
+          http://HERE/to?url=http://127.0.0.2:1/    | critical it redirects to an address that may not be probed
+          http://HERE/to?url=tcp://HERE             | critical its redirects cannot be followed
+          http://HERE/loop                          | critical its redirects cannot be followed
+          http://JUNK/                              | critical the connection ended without a valid answer
+          https://JUNK/                             | critical the TLS handshake failed
+          http://CLOSED/                            | critical connection refused
+          http://127.0.0.2:1/                       | not probed
+          tcp://HERE                                | passing
+          tcp://CLOSED                              | critical connection refused
+          grpc://HERE                               | passing
+          grpc://HERE/sick                          | critical gRPC health NOT_SERVING
+          grpc://HERE/unknown                       | critical gRPC status 5
+          """)
+  void aVerdictQuotesNothingOfTheServer(String url, String verdict) {
+    assertThat(probe(url, 30_000, Probe.Options.DEFAULT)).isEqualTo(verdict);
+  }
+
+  @Test
+  void aServerThatHangsFailsAtTheTimeout() {
+    assertThat(probe("http://HERE/hang", 100, Probe.Options.DEFAULT))
+        .isEqualTo("critical no answer within 100 ms");
+  }
+
+  @Test
+  void headersFollowARedirectOnlyToTheSameServer() {
+    Probe.Options options = new Probe.Options("POST", Map.of("Token", "t"), "body", true, true, "");
+    assertThat(probe("http://HERE/to?url=/201", 30_000, options)).isEqualTo("passing");
+    assertThat(probe("http://HERE/to?url=http://OTHER/202", 30_000, options)).isEqualTo("passing");
+    assertThat(SEEN).contains("POST /201 t", "GET /202 null");
+  }
+
+  @Test
+  void aCertificateMustBeTrustedUnlessTheCheckSaysOtherwise(@TempDir Path directory) {
+    try (TestNode tls =
+        TestNode.start(
+            directory, "memory", "--auto-tls", "--listen-client-urls=https://127.0.0.1:0")) {
+      Probe.Options trusting = new Probe.Options("GET", Map.of(), "", true, false, "");
+      for (String url : List.of("https://127.0.0.1:%d/version", "grpcs://127.0.0.1:%d")) {
+        assertThat(probe(url.formatted(tls.clientPort()), 30_000, trusting)).isEqualTo("passing");
+        assertThat(probe(url.formatted(tls.clientPort()), 30_000, Probe.Options.DEFAULT))
+            .isEqualTo("critical the TLS handshake failed");
+      }
+    }
+  }
+}

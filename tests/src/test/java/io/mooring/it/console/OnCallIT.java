@@ -1,0 +1,121 @@
+package io.mooring.it.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.mooring.testing.CatalogueClient;
+import io.mooring.testkit.MooringCluster;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.openqa.selenium.Keys;
+
+/** What the console gives to whoever is on call, in a browser. */
+@Tag("long")
+@ExtendWith(ConsoleExtension.class)
+class OnCallIT {
+
+  private static final String MARKUP = "<img src=x onerror=alert(1)>";
+  private static final String ROWS = ".instances tbody";
+
+  @Test
+  void sickAndVanishedServicesComeFirstInTheirNamespace(Browser browser) {
+    try (MooringCluster cluster = MooringCluster.start()) {
+      CatalogueClient api = new CatalogueClient(cluster.member(0).clientUrl().getPort());
+      IntStream.range(0, 120).forEach(i -> api.register("app-" + i, "a", "z", 0));
+      api.call(
+          "POST register",
+          "{'service':'zulu','id':'z','endpoints':['tcp://h:1'],'checks':[{'ttl':'1h'}]}");
+      browser.open(cluster.endpoints(), "overview");
+      browser.awaitText(".verdict", "Healthy");
+
+      api.call(
+          "POST renew",
+          "{'service':'zulu','id':'z','status':'critical','reason':'" + MARKUP + "'}");
+      api.delete("/microservices/app-77/a");
+      browser.awaitText(".verdict", "Needs attention", "2 services are not well");
+      browser.awaitText(".problems li:first-child", "zulu", "0 of 1 up", "z is down: " + MARKUP);
+      browser.awaitText(".problems li:last-child", "app-77", "Vanished at", "was removed");
+      browser.checkAccessibility();
+
+      api.put("/namespaces/test/services/cart/c", "{'Addr':'h:1'}", 0);
+      browser.click(".namespaces option[value=test]");
+      browser.awaitText(".verdict", "Healthy");
+      browser.press("Services");
+      browser.awaitText("main", "1 instance in 1 service", "cart");
+      assertThat(browser.script("return location.hash")).isEqualTo("#/services?namespace=test");
+      browser.awaitText(".namespaces", "default (2 problems)");
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () ->
+                  api.get("/console/api/members/traffic").encode().split("ageSeconds", -1).length
+                      > 4);
+      browser.open(cluster.endpoints(), "overview");
+      Object seconds =
+          browser.script(
+              "return new Promise(done => { const look = () => { const times ="
+                  + " document.querySelector('mc-chart')?.times; times ?"
+                  + " done(Math.round(times.at(-1) - times[0])) : setTimeout(look); }; look(); })");
+      assertThat((Long) seconds)
+          .as("the charts, as they are first drawn")
+          .isGreaterThanOrEqualTo(9);
+      browser.visit("about:blank");
+    }
+  }
+
+  @Test
+  void anInstanceIsAddedWeighedAndRemovedAndItsWatchersAreNamed(
+      Browser browser, ConsoleCluster cluster) {
+    browser.allowFailedRequests();
+    try (MooringClient shop =
+        MooringClient.builder()
+            .endpoints(cluster.url(2))
+            .discoverMembers(false)
+            .namespace("edit")
+            .build()) {
+      var unused = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
+      shop.blocking().discover("db");
+      browser.open(cluster.url(0), "services?namespace=edit&service=db");
+      browser.awaitText(".watchers tbody", "shop", "127.0.0.1");
+
+      browser.press("Add an instance");
+      browser.type("[name=endpoint]", "postgres://10.0.0.7:5432");
+      browser.type("[name=url]", "tcp://10.0.0.7:5432" + Keys.ENTER);
+      browser.awaitText("dialog", "Probes are off until --health-check-networks");
+      browser.checkAccessibility();
+      browser.type("[name=url]", "");
+      browser.type("[name=ttl]", "1h" + Keys.ENTER);
+      browser.awaitText(ROWS, "10.0.0.7:5432", "Added by hand", "Up", "TTL 1 h");
+
+      browser.press("Weight 100 of 10.0.0.7:5432");
+      browser.type("[name=weight]", "25" + Keys.ENTER);
+      await().until(() -> shop.blocking().instances("db").get(0).weight() == 25);
+      browser.awaitGone("dialog");
+      browser.checkAccessibility();
+
+      browser.press("Remove 10.0.0.7:5432");
+      browser.press("Remove");
+      browser.awaitText(".problems", "db", "was removed");
+    }
+  }
+
+  @Test
+  void theEditorSavesOnlyADocumentThatParses(Browser browser, ConsoleCluster cluster) {
+    String key = "/config/on-call/application.yml";
+    cluster.put(key, "a: 1\n");
+    browser.open(cluster.url(0), "keys?key=" + key);
+    browser.press("Edit");
+    browser.type("textarea", "a: 2\nb: [3\nc: 4");
+    browser.press("Save");
+    browser.awaitText(".editor-notes", "Not saved", "line 3");
+    browser.type("textarea", "a: 2");
+    browser.press("Save");
+    browser.awaitText(".toast", "Saved");
+  }
+}
