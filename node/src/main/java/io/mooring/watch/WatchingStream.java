@@ -28,7 +28,9 @@ public record WatchingStream(
       WatchClient client = session.client();
       if (client != null && examined < MAX_EXAMINED) {
         examined += session.watcherCount();
-        List<KeyRange> watched = ranges(session, range -> keys.stream().anyMatch(range::overlaps));
+        // An instance watches its own key, which does not make it a caller of its service.
+        List<KeyRange> watched =
+            ranges(session, range -> !range.point() && keys.stream().anyMatch(range::overlaps));
         if (!watched.isEmpty()) {
           found.add(
               new WatchingStream(client.address(), client.user(), watched, ranges(session, other)));
