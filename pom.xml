@@ -28,6 +28,8 @@
     <module>storage-rocksdb</module>
     <module>client</module>
     <module>node</module>
+    <module>dialect-eureka</module>
+    <module>dialect-consul</module>
     <module>sim</module>
     <module>bench</module>
     <module>cli</module>
@@ -49,6 +51,7 @@
     <!-- The flavour on grpc-java, which only jetcd in the tests wants; it ended with this release. -->
     <vertx-grpc.version>5.0.7</vertx-grpc.version>
     <protobuf.version>4.29.3</protobuf.version>
+    <re2j.version>1.8</re2j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -204,6 +207,16 @@
       </dependency>
       <dependency>
         <groupId>io.mooring</groupId>
+        <artifactId>mooring-dialect-eureka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-dialect-consul</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
         <artifactId>mooring-storage-memory</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -292,6 +305,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

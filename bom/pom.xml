@@ -33,6 +33,16 @@
       </dependency>
       <dependency>
         <groupId>io.mooring</groupId>
+        <artifactId>mooring-dialect-eureka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-dialect-consul</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
         <artifactId>mooring-storage-memory</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -37,6 +37,16 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
+      <artifactId>mooring-dialect-eureka</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-dialect-consul</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-memory</artifactId>
       <scope>runtime</scope>
     </dependency>

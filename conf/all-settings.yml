@@ -293,6 +293,9 @@
 # services are <name>.service.<domain>
 #dns-domain: mooring
 
+# also answers <name>.service.<datacenter>.<domain>
+#dns-datacenter: dc1
+
 # how long answers may be cached, also negative ones
 #dns-ttl: 1s
 
@@ -310,6 +313,29 @@
 
 # services that get their DNS label, whichever others map to it
 #dns-label-owners:
+
+# Protocols of other registries
+
+# HOST:PORT, or an https URL, where consul clients are served
+#listen-consul:
+
+# the namespace that they see
+#consul-namespace: default
+
+# the name of the only datacenter
+#consul-datacenter: dc1
+
+# caller: each client address has ids of its own; shared: all have the same
+#consul-nodes: caller
+
+# HOST:PORT, or an https URL, where eureka clients are served
+#listen-eureka:
+
+# the namespace that they see
+#eureka-namespace: default
+
+# URLs of all Eureka servers that get Mooring's instances, with commas
+#eureka-peers:
 
 # Other
 

@@ -227,6 +227,12 @@ public final class Limits {
   /** Streams of the catalogue's changes. A further one gets "too many requests". */
   public static final int CATALOGUE_STREAMS = 1_000;
 
+  /** Body of a request in the protocol of another registry. */
+  public static final int DIALECT_BODY_BYTES = 4 << 20;
+
+  /** Requests in such a protocol that wait for a change, on one member. */
+  public static final int DIALECT_WAITING = 20_000;
+
   /**
    * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.
    */

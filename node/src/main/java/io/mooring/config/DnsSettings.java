@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxUdpBytes size of a datagram, if the client accepts as much
  * @param maxRecords records in the answer for a name, at least 1
  * @param labelOwners services that get their usual label, whichever others map to it
+ * @param datacenter a label that may stand between {@code service} and the domain
  */
 public record DnsSettings(
     @Nullable InetSocketAddress listen,
@@ -31,7 +32,8 @@ public record DnsSettings(
     int rateLimit,
     int maxUdpBytes,
     int maxRecords,
-    List<String> labelOwners) {
+    List<String> labelOwners,
+    String datacenter) {
 
   /** Leaves room for the longest name below it. */
   private static final int MAX_DOMAIN_LENGTH = 100;
@@ -52,7 +54,16 @@ public record DnsSettings(
         (int) settings.get("dns-rate-limit").number(0, 10_000_000),
         (int) settings.get("dns-max-udp-bytes").number(512, 16 << 10),
         maxRecords == 0 ? Integer.MAX_VALUE : maxRecords,
-        settings.get("dns-label-owners").list());
+        settings.get("dns-label-owners").list(),
+        datacenter(settings.get("dns-datacenter")));
+  }
+
+  private static String datacenter(Setting setting) {
+    String label = setting.text().toLowerCase(Locale.ROOT);
+    if (!label.matches("(?!(service|addr|ns)$)[a-z0-9][a-z0-9_-]{0,62}")) {
+      throw setting.refuse("must be one label such as dc1, and not service, addr or ns");
+    }
+    return label;
   }
 
   private static @Nullable InetSocketAddress listen(Setting setting) {

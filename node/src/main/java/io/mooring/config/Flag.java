@@ -18,6 +18,8 @@ public record Flag(
   /** Forms of values. */
   public enum Kind {
     TEXT("text"),
+    /** A text that no message shows. */
+    SECRET("text"),
     NUMBER("n"),
     BYTES("bytes"),
     MILLISECONDS("ms"),
@@ -57,6 +59,7 @@ public record Flag(
     LOGGING("Logging and metrics"),
     SECURITY("Security"),
     DNS("DNS"),
+    DIALECTS("Protocols of other registries"),
     OTHER("Other");
 
     private final String title;
@@ -81,7 +84,7 @@ public record Flag(
 
   /** Whether the value must not appear in messages. */
   boolean isSecret() {
-    return name.equals("discovery-password") || name.equals("discovery-token");
+    return kind == Kind.SECRET;
   }
 
   /** Returns the name of the environment variable, for a prefix such as {@code ETCD_}. */

@@ -5,9 +5,11 @@ import io.mooring.config.Flag.Kind;
 import io.mooring.config.Flag.Treatment;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,11 @@ public final class FlagCatalogue {
 
   private final Map<String, Flag> byName = new LinkedHashMap<>();
   private Group group = Group.MEMBER;
+  private final List<DialectFlags> dialects =
+      ServiceLoader.load(DialectFlags.class, FlagCatalogue.class.getClassLoader()).stream()
+          .map(ServiceLoader.Provider::get)
+          .sorted(Comparator.comparing(DialectFlags::name))
+          .toList();
 
   private FlagCatalogue() {
     member();
@@ -32,6 +39,7 @@ public final class FlagCatalogue {
     logging();
     security();
     dns();
+    dialects.forEach(this::dialect);
     other();
     legacy();
   }
@@ -161,14 +169,14 @@ public final class FlagCatalogue {
     honoured("discovery-srv-name", Kind.TEXT, "", "x to use the records _etcd-server-x instead");
     honoured(
         "discovery-endpoints", Kind.LIST, "", "a running cluster in which new members register");
-    honoured("discovery-token", Kind.TEXT, "", "name of the new cluster there");
+    honoured("discovery-token", Kind.SECRET, "", "name of the new cluster there");
     honoured("discovery-request-timeout", Kind.DURATION, "5s", "time for a request there");
     honoured("discovery-cacert", Kind.FILE, "", "CA of its certificate");
     honoured("discovery-cert", Kind.FILE, "", "certificate for it");
     honoured("discovery-key", Kind.FILE, "", "its private key");
     honoured("discovery-insecure-skip-tls-verify", Kind.SWITCH, "false", "accept any certificate");
     honoured("discovery-user", Kind.TEXT, "", "user there");
-    honoured("discovery-password", Kind.TEXT, "", "the user's password");
+    honoured("discovery-password", Kind.SECRET, "", "the user's password");
     String connection = "one connection is made, and closed after the first start";
     noted("discovery-dial-timeout", Kind.DURATION, "2s", connection);
     noted("discovery-keepalive-time", Kind.DURATION, "2s", connection);
@@ -349,10 +357,30 @@ public final class FlagCatalogue {
     honoured("bcrypt-cost", Kind.NUMBER, "10", "work to hash a password, as a power of 2: 4 to 31");
   }
 
+  List<DialectFlags> dialects() {
+    return dialects;
+  }
+
+  private void dialect(DialectFlags dialect) {
+    group = Group.DIALECTS;
+    String name = dialect.name();
+    honoured(
+        "listen-" + name,
+        Kind.TEXT,
+        "",
+        "HOST:PORT, or an https URL, where " + name + " clients are served");
+    honoured(name + "-namespace", Kind.TEXT, "default", "the namespace that they see");
+    for (DialectFlags.Option option : dialect.options()) {
+      honoured(name + "-" + option.name(), option.kind(), option.defaultValue(), option.help());
+    }
+  }
+
   private void dns() {
     group = Group.DNS;
     honoured("listen-dns", Kind.TEXT, "", "HOST:PORT where services are answered over UDP and TCP");
     honoured("dns-domain", Kind.TEXT, "mooring", "services are <name>.service.<domain>");
+    honoured(
+        "dns-datacenter", Kind.TEXT, "dc1", "also answers <name>.service.<datacenter>.<domain>");
     honoured("dns-ttl", Kind.DURATION, "1s", "how long answers may be cached, also negative ones");
     honoured(
         "dns-prefixes",

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls certificates, and which ones of others are accepted
  * @param disk where the log is, and whether it is synced
  * @param dns the DNS server
+ * @param dialects the protocols of other registries that are turned on
  * @param warnings for the log: settings that are ignored, or used otherwise than they are written
  */
 public record NodeConfig(
@@ -55,6 +56,7 @@ public record NodeConfig(
     TlsSettings tls,
     Disk disk,
     DnsSettings dns,
+    List<DialectSettings> dialects,
     List<String> warnings) {
 
   /**
@@ -69,6 +71,7 @@ public record NodeConfig(
     ClusterSettings cluster = new ClusterSettings(settings, name, dataDir);
     Urls urls = cluster.withAdvertisedPeers(UrlSettings.read(settings));
     checkFeatureGates(settings.get("feature-gates"));
+    List<DialectSettings> dialects = DialectSettings.read(settings);
     return new NodeConfig(
         name,
         dataDir,
@@ -84,9 +87,10 @@ public record NodeConfig(
         Http.read(settings),
         AuthSettings.read(settings),
         LogSettings.read(settings),
-        TlsSettings.read(settings, dataDir, urls),
+        TlsSettings.read(settings, dataDir, urls, dialects),
         Disk.read(settings, engines),
         DnsSettings.read(settings),
+        dialects,
         settings.warnings()); // last, since reading the others adds to them
   }
 
@@ -203,6 +207,7 @@ public record NodeConfig(
         tls,
         disk,
         dns,
+        dialects,
         warnings);
   }
 

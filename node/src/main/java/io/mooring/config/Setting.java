@@ -169,7 +169,7 @@ public record Setting(
       case NUMBER, BYTES, MILLISECONDS -> number();
       case DURATION -> durationNs();
       case SWITCH -> isTrue();
-      case TEXT, LIST, PAIRS, URLS, FILE, OPTIONAL -> {}
+      case TEXT, SECRET, LIST, PAIRS, URLS, FILE, OPTIONAL -> {}
     }
   }
 }

@@ -67,12 +67,14 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
           "TLS_RSA_WITH_RC4_128_SHA",
           "TLS_RSA_WITH_3DES_EDE_CBC_SHA");
 
-  static TlsSettings read(Settings settings, Path dataDir, NodeConfig.Urls urls) {
+  static TlsSettings read(
+      Settings settings, Path dataDir, NodeConfig.Urls urls, List<DialectSettings> dialects) {
+    List<URI> dialectUrls = dialects.stream().map(DialectSettings::listen).toList();
     Protocols protocols = protocols(settings);
     Side clients = new Side(settings, "", "client-");
     Side peers = new Side(settings, "peer-", "peer-");
     boolean secureClients =
-        Stream.of(urls.listenClient(), urls.listenHttp(), urls.listenMetrics())
+        Stream.of(urls.listenClient(), urls.listenHttp(), urls.listenMetrics(), dialectUrls)
             .flatMap(List::stream)
             .anyMatch(MemberUrl::isSecure);
     TlsSettings tls =
@@ -90,6 +92,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     clients.checkUrls("listen-client-urls", urls.listenClient(), tls.clients);
     clients.checkUrls("listen-client-http-urls", urls.listenHttp(), tls.clients);
     clients.checkUrls("listen-metrics-urls", urls.listenMetrics(), tls.clients);
+    dialects.forEach(one -> clients.checkUrls(one.flag(), List.of(one.listen()), tls.clients));
     peers.checkUrls("listen-peer-urls", urls.listenPeer(), tls.peers);
     return tls;
   }

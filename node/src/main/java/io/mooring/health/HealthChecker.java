@@ -1,6 +1,5 @@
 package io.mooring.health;
 
-
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Draft;

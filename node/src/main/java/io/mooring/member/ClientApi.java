@@ -20,6 +20,7 @@ import io.mooring.console.Traffic;
 import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
+import io.mooring.dialect.DialectListener;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
@@ -67,7 +68,9 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -175,14 +178,28 @@ final class ClientApi {
             routes,
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
+    Map<String, DialectListener> dialects = registry.dialects(loop, hub, own, readers, number == 0);
+    Map<String, Handler<HttpServerRequest>> routers = new HashMap<>();
+    dialects.forEach(
+        (name, listener) ->
+            routers.put(
+                name, new HttpRouter(vertx, router -> guarded(router).route().handler(listener))));
     return new ClientHandlers(
-        grpc, new HttpRouter(vertx, router -> addRoutes(router, loop, grpc, hub, own)));
+        grpc,
+        new HttpRouter(vertx, router -> addRoutes(guarded(router), loop, grpc, hub, own)),
+        routers,
+        () -> dialects.values().forEach(DialectListener::drain));
+  }
+
+  private Router guarded(Router router) {
+    NodeConfig.Http http = core.config().http();
+    router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
+    return router;
   }
 
   private void addRoutes(
       Router router, VertxLoop loop, GrpcHandler grpc, WatchHub hub, ServiceFactory.Services own) {
     NodeConfig.Http http = core.config().http();
-    router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     if (http.gateway()) {
       new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }

@@ -56,6 +56,7 @@ public final class FreePorts {
     if (dns != null && dns.getPort() == 0) {
       flags.put("listen-dns", withDnsPort(dns.getAddress()));
     }
+    config.dialects().forEach(dialect -> listen(dialect.flag(), List.of(dialect.listen()), flags));
     return flags;
   }
 

@@ -3,7 +3,13 @@ package io.mooring.member;
 import io.mooring.auth.Logins;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.config.DialectSettings;
 import io.mooring.console.HeldLeases;
+import io.mooring.dialect.Dialect;
+import io.mooring.dialect.DialectListener;
+import io.mooring.dialect.DialectMeter;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.CheckMeter;
 import io.mooring.health.ProbePolicy;
@@ -20,6 +26,10 @@ import io.mooring.read.ReaderPool;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.inquiry.Inquiries;
+import io.mooring.watch.WatchHub;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -32,6 +42,9 @@ final class RegistryParts {
   private final RegistryVerticle verticle;
   private final AtomicInteger streams = new AtomicInteger();
   private final ServiceFactory services;
+  private final MemberCore core;
+  private final Map<DialectSettings, Dialect.Server> dialects = new LinkedHashMap<>();
+  private final DialectMeter requests = new DialectMeter();
 
   RegistryParts(
       MemberCore core,
@@ -41,6 +54,7 @@ final class RegistryParts {
       Supplier<Inquiries> inquiries) {
     this.catalogue = catalogue;
     this.services = services;
+    this.core = core;
     this.policy =
         new ProbePolicy(
             core.config().catalogue().probedNetworks(),
@@ -57,6 +71,10 @@ final class RegistryParts {
             new RegistryVerticle.Parts(cluster, catalogue, policy, services::registrar, meter));
     CatalogueMetrics.register(core.metrics(), catalogue, streams::get);
     CatalogueMetrics.registerChecks(core.metrics(), meter);
+    core.config().dialects().forEach(one -> dialects.put(one, Dialect.named(one.name()).open(one)));
+    if (!dialects.isEmpty()) {
+      CatalogueMetrics.registerDialects(core.metrics(), requests);
+    }
   }
 
   RegistryVerticle verticle() {
@@ -79,5 +97,36 @@ final class RegistryParts {
             loop, new CatalogueApi.Shared(catalogue, readers, held::ask, streams), service, calls),
         new Controls(loop, catalogue, service),
         new Registrations(loop, catalogue, service, services.registrar(loop), policy));
+  }
+
+  /** Builds what serves the protocols of other registries on a client loop, by their names. */
+  Map<String, DialectListener> dialects(
+      VertxLoop loop,
+      WatchHub hub,
+      ServiceFactory.Services own,
+      ReaderPool readers,
+      boolean firstLoop) {
+    Map<String, DialectListener> listeners = new HashMap<>();
+    dialects.forEach(
+        (settings, server) -> {
+          RegistryAccess access =
+              new RegistryAccess(
+                  loop,
+                  new RegistryAccess.Shared(
+                      core.info().memberId(),
+                      core.raft(),
+                      core.raft()::leaderlessNs,
+                      catalogue,
+                      policy,
+                      readers),
+                  services.catalogueService(hub, own),
+                  services.registrar(loop),
+                  new StoreAccess(own.access(), services.localClient(hub, own), own.lease()));
+          listeners.put(
+              settings.name(),
+              new DialectListener(
+                  settings.name(), loop, server.onLoop(access, firstLoop), logins, requests));
+        });
+    return listeners;
   }
 }

@@ -12,6 +12,7 @@ import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.config.CatalogueSettings;
+import io.mooring.config.DialectSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
@@ -137,7 +138,7 @@ public final class RunningMember implements AutoCloseable {
   static RunningMember start(NodeConfig config, Host host, Consumer<MemberCore> checked) {
     FirstFault fatal = new FirstFault(host.fatal());
     MemberTls tls = MemberTls.open(config);
-    ListenAddresses.checkFree(config.urls(), config.dns().listen());
+    ListenAddresses.checkFree(config);
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     Loops loops =
         Loops.start(
@@ -225,7 +226,7 @@ public final class RunningMember implements AutoCloseable {
             "listening for clients");
     closeLater("closing the client listeners", clients::stop);
     loops.connections().limit(clients.ports(), core.resources());
-    clientPorts = clients.ports();
+    clientPorts = clients.ports().subList(0, clients.ports().size() - config.dialects().size());
     registry = api.registry().verticle();
     parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
   }
@@ -296,16 +297,19 @@ public final class RunningMember implements AutoCloseable {
     List<URI> http = config.urls().listenHttp();
     List<ClientListener> listeners = new ArrayList<>();
     for (List<URI> urls : ListenAddresses.byAddress(config.urls().listenClient())) {
-      listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC));
+      listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC, ""));
     }
     for (List<URI> urls : ListenAddresses.byAddress(http)) {
-      listeners.add(clientListener(urls, Traffic.HTTP));
+      listeners.add(clientListener(urls, Traffic.HTTP, ""));
+    }
+    for (DialectSettings dialect : config.dialects()) {
+      listeners.add(clientListener(List.of(dialect.listen()), Traffic.HTTP, dialect.name()));
     }
     return listeners;
   }
 
   /** Returns the listener for the URLs of one address: a plain one, a secure one, or both. */
-  private ClientListener clientListener(List<URI> urls, Traffic traffic) {
+  private ClientListener clientListener(List<URI> urls, Traffic traffic, String dialect) {
     SocketAddress address = ListenAddresses.of(urls.get(0));
     boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
     boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
@@ -318,7 +322,8 @@ public final class RunningMember implements AutoCloseable {
         (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
         core.resources().streamWindowBytes(),
         secure ? core.tls().clients() : null,
-        both);
+        both,
+        dialect);
   }
 
   /**

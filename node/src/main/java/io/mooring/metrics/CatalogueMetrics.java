@@ -4,6 +4,7 @@ import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Selection;
 import io.mooring.client.internal.Namespace;
+import io.mooring.dialect.DialectMeter;
 import io.mooring.health.CheckMeter;
 import java.util.HashMap;
 import java.util.List;
@@ -93,5 +94,14 @@ public final class CatalogueMetrics {
         "mooring_health_probe_delay_seconds",
         "How long the oldest probe that is due has waited.",
         () -> meter.delayNs() / 1e9);
+  }
+
+  /** Registers what the protocols of other registries count. */
+  public static void registerDialects(Registrar metrics, DialectMeter requests) {
+    metrics.counters(
+        "mooring_dialect_requests_total",
+        "Answered requests in the protocols of other registries.",
+        new String[] {"dialect", "code"},
+        series -> requests.forEach((labels, count) -> series.show(count, labels)));
   }
 }

@@ -229,7 +229,8 @@ public final class ServiceFactory {
         settings.minTtlSeconds());
   }
 
-  private LocalClient localClient(WatchHub hub, Services services) {
+  /** Creates a client of the services on the loop of a hub. */
+  public LocalClient localClient(WatchHub hub, Services services) {
     return localClient(hub, services.access(), services.kv(), services.lease());
   }
 

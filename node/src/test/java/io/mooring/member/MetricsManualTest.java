@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,10 +11,15 @@ import io.mooring.api.etcdserverpb.MemberAddRequest;
 import io.mooring.api.etcdserverpb.MemberAddResponse;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.dialect.DialectMeter;
+import io.mooring.metrics.CatalogueMetrics;
+import io.mooring.metrics.Registrar;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
 import io.mooring.testing.TestNode;
+import io.prometheus.metrics.expositionformats.ExpositionFormats;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -50,7 +56,8 @@ class MetricsManualTest {
       %s
       ## With etcd's names
 
-      %s""";
+      %s\
+      """;
 
   private static final Pattern FAMILY = Pattern.compile("# HELP (\\w+) (.*)\n# TYPE \\w+ (\\w+)\n");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"[^\"]*\"");
@@ -59,7 +66,7 @@ class MetricsManualTest {
   @Test
   @Order(1)
   void theManualIsUpToDate(@TempDir Path directory) throws IOException {
-    String page = pageWithAllSeries(directory);
+    String page = pageWithAllSeries(directory) + pageOfDialects();
     String manual =
         TEMPLATE.formatted(table(page, "mooring_.*"), table(page, "(?!mooring_|jvm_|process_).*"));
     if (Boolean.getBoolean("metrics.rewrite")) {
@@ -121,6 +128,19 @@ class MetricsManualTest {
           .until(
               () -> MetricsPage.get(node.clientPort(), "/metrics"), page -> page.contains("{To="));
     }
+  }
+
+  /** No member of this module has a dialect, since those depend on it. */
+  private static String pageOfDialects() throws IOException {
+    DialectMeter requests = new DialectMeter();
+    requests.count("any", 200);
+    Registrar metrics = new Registrar();
+    CatalogueMetrics.registerDialects(metrics, requests);
+    ByteArrayOutputStream page = new ByteArrayOutputStream();
+    ExpositionFormats.init()
+        .getPrometheusTextFormatWriter()
+        .write(page, metrics.registry().scrape());
+    return page.toString(UTF_8);
   }
 
   private static String table(String page, String names) {

@@ -54,13 +54,44 @@ public final class ClusterMember {
    *     MooringCluster.Builder#dns} or the flag {@code listen-dns}
    */
   public InetSocketAddress dnsAddress() {
-    String address = identity.dns();
-    if (address.isEmpty()) {
-      throw new IllegalStateException(name() + " does not answer DNS: call dns() on the builder");
-    }
+    String address = listener("dns");
     int colon = address.lastIndexOf(':');
     return new InetSocketAddress(
         address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
+  }
+
+  /**
+   * Returns the value for a client's {@code eureka.client.service-url.defaultZone}.
+   *
+   * @throws IllegalStateException unless the cluster was built with {@link
+   *     MooringCluster.Builder#eureka} or the flag {@code listen-eureka}
+   */
+  public URI eurekaUrl() {
+    return urlOf("eureka").resolve("/eureka/");
+  }
+
+  /**
+   * Returns where the member serves Consul's HTTP API.
+   *
+   * @throws IllegalStateException unless the cluster was built with {@link
+   *     MooringCluster.Builder#consul} or the flag {@code listen-consul}
+   */
+  public URI consulUrl() {
+    return urlOf("consul");
+  }
+
+  private URI urlOf(String protocol) {
+    String address = listener(protocol);
+    return URI.create(address.contains("://") ? address : "http://" + address);
+  }
+
+  private String listener(String protocol) {
+    String address = identity.listeners().getOrDefault("listen-" + protocol, "");
+    if (address.isEmpty()) {
+      throw new IllegalStateException(
+          "%s does not answer %s: call %s() on the builder".formatted(name(), protocol, protocol));
+    }
+    return address;
   }
 
   /** Returns false once the member is killed, stopped or has failed. A paused member is running. */

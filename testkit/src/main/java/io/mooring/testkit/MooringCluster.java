@@ -329,6 +329,19 @@ public final class MooringCluster implements AutoCloseable {
       return flag("listen-dns", "127.0.0.1:0");
     }
 
+    /** Lets each member serve Eureka's clients, at {@link ClusterMember#eurekaUrl}. */
+    public Builder eureka() {
+      return flag("listen-eureka", "127.0.0.1:0");
+    }
+
+    /**
+     * Lets each member serve Consul's clients, at {@link ClusterMember#consulUrl}. Checks other
+     * than those with a TTL also need {@link #healthChecks}.
+     */
+    public Builder consul() {
+      return flag("listen-consul", "127.0.0.1:0");
+    }
+
     /**
      * Lets the members probe instances on the loopback addresses, such as the servers of a test.
      * {@link MooringCluster#advance} runs the probes that become due.

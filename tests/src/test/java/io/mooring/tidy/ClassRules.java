@@ -47,8 +47,9 @@ final class ClassRules {
           Rule.never(
               "no reader of a format creates objects of any class, or reads other files",
               ALL,
-              "java.io.ObjectInputStream java.beans.XMLDecoder javax.xml.."
+              "java.io.ObjectInputStream java.beans.XMLDecoder"
                   + " com.fasterxml.jackson.databind.. com.google.gson.."),
+          Rule.reserved("XML is read without entities", "javax.xml..", ".dialect.eureka.XmlReader"),
           Rule.only("consensus is plain Java", ".raft.core", ".base"),
           Rule.never(
               "consensus is deterministic",

@@ -33,6 +33,9 @@ final class ImportRules {
       cli.process
       cli.command   cli.plugin
 
+      # other registries' protocols
+      dialect.consul   dialect.eureka
+
       # the simulator
       sim.cluster
       sim
@@ -45,7 +48,7 @@ final class ImportRules {
       member.datadir   member.listeners   metrics
 
       # serving clients
-      console   net.catalogue
+      console   dialect   net.catalogue
       net.web
       health
       net.http   net.gateway   net.dns

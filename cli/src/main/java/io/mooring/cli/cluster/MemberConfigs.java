@@ -47,7 +47,7 @@ record MemberConfigs(List<NodeConfig> all) {
   void checkPorts(LocalMember member) {
     NodeConfig config = all.get(member.number() - 1);
     try {
-      ListenAddresses.checkFree(config.urls(), config.dns().listen());
+      ListenAddresses.checkFree(config);
     } catch (StartException e) {
       String advice =
           String.valueOf(e.getMessage()).matches("listen-(client|peer)-urls.*")

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Turns listen URLs into addresses, and checks them before the data directory is touched. */
 public final class ListenAddresses {
@@ -62,6 +61,7 @@ public final class ListenAddresses {
         .map(ListenAddresses::of)
         .filter(SocketAddress::isInetSocket)
         .forEach(address -> ports.add(address.port()));
+    config.dialects().forEach(one -> ports.add(MemberUrl.port(one.listen())));
     InetSocketAddress dns = config.dns().listen();
     if (dns != null) {
       ports.add(dns.getPort());
@@ -77,16 +77,18 @@ public final class ListenAddresses {
    * Checks that every listen address can be bound. If another process binds one of them before this
    * member does, the start fails later, with the same message.
    *
-   * @param dns the address of the DNS server; null for none
    * @throws StartException names the flag and the address
    */
-  public static void checkFree(Urls urls, @Nullable InetSocketAddress dns) {
+  public static void checkFree(NodeConfig config) {
+    Urls urls = config.urls();
+    InetSocketAddress dns = config.dns().listen();
     List<ServerSocket> held = new ArrayList<>();
     try {
       check("listen-client-urls", onePerAddress(urls.listenClient()), held);
       check("listen-client-http-urls", onePerAddress(urls.listenHttp()), held);
       check("listen-peer-urls", urls.listenPeer(), held);
       check("listen-metrics-urls", urls.listenMetrics(), held);
+      config.dialects().forEach(one -> check(one.flag(), List.of(one.listen()), held));
       if (dns != null) {
         checkDns(dns);
       }

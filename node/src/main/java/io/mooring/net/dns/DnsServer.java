@@ -80,8 +80,7 @@ public final class DnsServer implements AutoCloseable {
     this.labels = labels;
     LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
     this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners);
-    this.zone =
-        new Zone(settings.domain(), settings.ttlSeconds(), address.getAddress(), index, random);
+    this.zone = new Zone(settings, address.getAddress(), index, random);
     ThreadFactory threads =
         task -> {
           Thread created = new FastThreadLocalThread(task, threadName);

@@ -101,12 +101,17 @@ final class ServiceIndex {
    * @return null if no endpoint has the scheme
    */
   @Nullable Records records(Service service, @Nullable String scheme) {
+    ServiceRecords records = recordsOf(service);
+    return scheme == null ? records.main(service) : records.withScheme(service, scheme);
+  }
+
+  ServiceRecords recordsOf(Service service) {
     ServiceRecords records = recordsByName.get(service.fullName());
     if (records == null || !records.isCurrent(service)) {
       records = new ServiceRecords(service, served, domain, random);
       recordsByName.put(service.fullName(), records);
     }
-    return scheme == null ? records.main(service) : records.withScheme(service, scheme);
+    return records;
   }
 
   private boolean isHiddenByUsers() {

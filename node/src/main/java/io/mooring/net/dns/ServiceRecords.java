@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -29,6 +30,8 @@ final class ServiceRecords {
   private final RandomGenerator random;
   private @Nullable Records main;
   private @Nullable Map<String, Records> byScheme;
+  private @Nullable Map<String, List<Destination>> byTag;
+  private final Map<String, Records> encodedTags = new HashMap<>();
   private boolean sampled;
   private int queries;
 
@@ -74,6 +77,23 @@ final class ServiceRecords {
     }
     Records records = byScheme.get(scheme);
     return records == null && isLarge(current) ? new Records(List.of(), domain) : records;
+  }
+
+  /** Returns the records of the instances with a tag in lower case; null if none takes traffic. */
+  @Nullable Records withTag(Service current, String tag) {
+    if (byTag == null) {
+      byTag = new HashMap<>();
+      for (Instance instance : instances(current)) {
+        String tags = instance.metadata().getOrDefault("tags", "").toLowerCase(Locale.ROOT);
+        for (String one : Set.copyOf(List.of(tags.split(",")))) {
+          byTag.computeIfAbsent(one, any -> new ArrayList<>()).add(mainOf(instance));
+        }
+      }
+    }
+    List<Destination> found = byTag.get(tag);
+    return found == null
+        ? null
+        : encodedTags.computeIfAbsent(tag, any -> new Records(found, domain));
   }
 
   /** Whether it takes too long to prove that no instance has a scheme. */

@@ -4,6 +4,7 @@ import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.client.internal.Namespace;
+import io.mooring.config.DnsSettings;
 import io.mooring.net.dns.ResponseWriter.Section;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -21,7 +22,10 @@ import java.util.random.RandomGenerator;
  *   NAME.service                       A, AAAA, SRV
  *   _NAME._tcp.service                 SRV
  *   _SCHEME._tcp.NAME.service          SRV of the endpoints with that scheme
- *   ....service.NAMESPACE.ns           the same three, in a namespace
+ *   TAG.NAME.service                   A, AAAA, SRV of the instances with that tag
+ *   _NAME._TAG.service                 SRV of the same
+ *   ....service.DATACENTER             the same as without the datacenter
+ *   ....service.NAMESPACE.ns           the same, in a namespace
  *   ADDRESS-IN-HEX.addr                A or AAAA: the targets of SRV records
  * </pre>
  *
@@ -41,6 +45,7 @@ final class Zone {
   private static final int EXPIRE_SECONDS = 86_400;
 
   private final List<String> domain;
+  private final String datacenter;
   private final int ttlSeconds;
   private final ServiceIndex index;
   private final Records server;
@@ -49,17 +54,13 @@ final class Zone {
   /**
    * Creates the zone.
    *
-   * @param domain its labels from the left, in lower case
    * @param serverAddress the address of this server, or a wildcard
    */
   Zone(
-      List<String> domain,
-      int ttlSeconds,
-      InetAddress serverAddress,
-      ServiceIndex index,
-      RandomGenerator random) {
-    this.domain = domain;
-    this.ttlSeconds = ttlSeconds;
+      DnsSettings settings, InetAddress serverAddress, ServiceIndex index, RandomGenerator random) {
+    this.domain = settings.domain();
+    this.datacenter = settings.datacenter();
+    this.ttlSeconds = settings.ttlSeconds();
     this.index = index;
     this.server =
         new Records(
@@ -129,6 +130,12 @@ final class Zone {
   private Rcode below(List<String> name, int type, ResponseWriter out) {
     List<String> rest = name.subList(0, name.size() - 1);
     String top = name.get(rest.size());
+    if (top.equals(datacenter) && rest.isEmpty()) {
+      return Rcode.NOERROR;
+    }
+    if (top.equals(datacenter) && rest.get(rest.size() - 1).equals(SERVICES)) {
+      return below(rest, type, out);
+    }
     if (top.equals(SERVICES)) {
       return rest.isEmpty() ? Rcode.NOERROR : service(Namespace.DEFAULT, rest, type, out);
     }
@@ -178,15 +185,14 @@ final class Zone {
     boolean aboveSchemes = size == 2 && !underscored && first.equals(TCP);
     boolean scheme = size == 3 && name.get(1).equals(TCP) && first.startsWith("_");
     if (!plain && !underscored && !aboveSchemes && !scheme) {
-      return Rcode.NXDOMAIN;
+      return tagged(namespace, name, type, out);
     }
     CatalogueView view = index.view();
     Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
     Records records =
         service == null ? null : index.records(service, scheme ? first.substring(1) : null);
     if (records == null) {
-      // SERVFAIL sends a resolver to the next member, which may know the service.
-      return view.loaded() && !view.incomplete() ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
+      return absent(view);
     }
     if (plain) {
       records.answerAddresses(type, out, random);
@@ -195,5 +201,32 @@ final class Zone {
       records.answerServices(out, random);
     }
     return Rcode.NOERROR;
+  }
+
+  /** Answers for a name with a tag, which may have dots. */
+  private Rcode tagged(Namespace namespace, List<String> name, int type, ResponseWriter out) {
+    String first = name.get(0);
+    String last = name.get(name.size() - 1);
+    boolean underscored = name.size() == 2 && first.startsWith("_") && last.startsWith("_");
+    String tag =
+        underscored ? last.substring(1) : String.join(".", name.subList(0, name.size() - 1));
+    CatalogueView view = index.view();
+    Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
+    Records records = service == null ? null : index.recordsOf(service).withTag(service, tag);
+    if (records == null) {
+      return absent(view);
+    }
+    if (!underscored) {
+      records.answerAddresses(type, out, random);
+    }
+    if (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers())) {
+      records.answerServices(out, random);
+    }
+    return Rcode.NOERROR;
+  }
+
+  /** SERVFAIL sends a resolver to the next member, which may know the service. */
+  private static Rcode absent(CatalogueView view) {
+    return view.loaded() && !view.incomplete() ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
   }
 }

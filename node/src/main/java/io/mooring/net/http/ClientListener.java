@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param streamWindowBytes see {@link Resources#streamWindowBytes}
  * @param tls null for plain connections
  * @param alsoPlain whether plain connections are served beside TLS; see {@link OptionalTls}
+ * @param dialect the name of the protocol that is served instead of etcd's; empty for none
  */
 public record ClientListener(
     SocketAddress address,
@@ -25,7 +26,8 @@ public record ClientListener(
     int maxConcurrentStreams,
     int streamWindowBytes,
     @Nullable Tls tls,
-    boolean alsoPlain) {
+    boolean alsoPlain,
+    String dialect) {
 
   /** Kinds of requests. The others are refused. */
   public enum Traffic {
@@ -47,7 +49,8 @@ public record ClientListener(
         Limits.STREAMS_PER_CONNECTION,
         Resources.PROCESS.streamWindowBytes(),
         null,
-        false);
+        false,
+        "");
   }
 
   /** Returns the options of the listener's HTTP server. */

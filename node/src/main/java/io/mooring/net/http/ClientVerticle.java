@@ -79,7 +79,11 @@ final class ClientVerticle extends VerticleBase {
   @Override
   public Future<?> start() {
     ClientHandlers handlers = handlersOf.apply(new VertxLoop(context));
-    drain = handlers.grpc()::drain;
+    drain =
+        () -> {
+          handlers.grpc().drain();
+          handlers.drain().run();
+        };
     List<Future<HttpServer>> listening = new ArrayList<>();
     for (int i = 0; i < listeners.size(); i++) {
       ClientListener listener = listeners.get(i);
@@ -164,7 +168,7 @@ final class ClientVerticle extends VerticleBase {
   private static void dispatch(
       ClientHandlers handlers, ClientListener listener, HttpServerRequest request) {
     if (listener.traffic() != Traffic.GRPC) {
-      handlers.http().handle(request);
+      handlers.dialects().getOrDefault(listener.dialect(), handlers.http()).handle(request);
     } else {
       request.response().setStatusCode(415).end();
     }

@@ -48,13 +48,7 @@ final class DnsFixture implements CatalogueReader {
     SplittableRandom random = new SplittableRandom(1);
     LabelOwners owners = new LabelOwners(unsavedLabels(), settings.labelOwners(), meter);
     ServiceIndex services = new ServiceIndex(this, () -> usersEnabled, settings, random, owners);
-    this.zone =
-        new Zone(
-            settings.domain(),
-            settings.ttlSeconds(),
-            settings.listen().getAddress(),
-            services,
-            random);
+    this.zone = new Zone(settings, settings.listen().getAddress(), services, random);
     this.responder = new Responder(settings, zone, meter);
   }
 
@@ -67,7 +61,8 @@ final class DnsFixture implements CatalogueReader {
         rateLimit,
         1_232,
         Integer.MAX_VALUE,
-        List.of());
+        List.of(),
+        "dc1");
   }
 
   static LabelFile unsavedLabels() {

@@ -266,4 +266,22 @@ class ZoneTest {
     }
     assertThat(own.ask("service.test.ns.mooring.", Type.A).getRcode()).isZero();
   }
+
+  @Test
+  void aTagSelectsInstancesAlsoBelowTheDatacenter() {
+    dns.register("pay", "a", 1, "grpc://10.0.0.1:1");
+    dns.put(
+        "/services/pay/b",
+        DnsFixture.value("pay", "b", 1, "grpc://10.0.0.2:2")
+            .replace("\"weight\"", "\"tags\":\"V1.2,blue\",\"weight\""));
+
+    assertThat(dns.answers("v1.2." + PAY, A)).containsExactly("10.0.0.2");
+    assertThat(dns.answers("blue.pay.service.dc1.mooring.", A)).containsExactly("10.0.0.2");
+    assertThat(dns.answers("pay.service.dc1.mooring.", A)).hasSize(2);
+    assertThat(dns.answers("_pay._blue.service.mooring.", SRV))
+        .containsExactly("0 1 2 0a000002.addr.mooring.");
+    assertNegative(dns.ask("green." + PAY, A), NXDOMAIN);
+    assertNegative(dns.ask("pay.service.dc2.mooring.", A), NXDOMAIN);
+    assertNegative(dns.ask("dc1.mooring.", A), NOERROR);
+  }
 }

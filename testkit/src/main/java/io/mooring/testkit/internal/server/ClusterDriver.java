@@ -71,7 +71,8 @@ public final class ClusterDriver implements ClusterControl {
       Map<String, String> flags = new HashMap<>(shared);
       flags.putAll(spec.flags().get(index));
       flags.put("data-dir", dataDirectories.get(index).toString());
-      flags.computeIfPresent("listen-dns", (flag, address) -> withDnsPort(address.strip()));
+      flags.replaceAll(
+          (flag, value) -> flag.startsWith("listen-") ? withPort(value.strip()) : value);
       URI clientUrl = reserve(ca == null ? "http" : "https");
       members.add(
           new MemberSlot(name, clientUrl, peerUrls.get(index), flags, spec.memoryBytes(), log));
@@ -91,7 +92,7 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   /** Replaces port 0, so that the member keeps its port across restarts. */
-  private String withDnsPort(String address) {
+  private String withPort(String address) {
     if (!address.endsWith(":0")) {
       return address;
     }

@@ -127,8 +127,9 @@ final class MemberSlot {
   }
 
   MemberIdentity identity() {
-    return new MemberIdentity(
-        name, id(), clientUrl, peerUrl, flags.getOrDefault("listen-dns", "").strip());
+    Map<String, String> listeners = new HashMap<>(flags);
+    listeners.keySet().removeIf(flag -> !flag.startsWith("listen-"));
+    return new MemberIdentity(name, id(), clientUrl, peerUrl, Map.copyOf(listeners));
   }
 
   /** Whether the member is starting or serving, paused or not. */

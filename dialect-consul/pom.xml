@@ -1,0 +1,28 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.mooring</groupId>
+    <artifactId>mooring-parent</artifactId>
+    <version>0.2.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>mooring-dialect-consul</artifactId>
+  <name>Mooring dialect: Consul</name>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-node</artifactId>
+    </dependency>
+    <dependency>
+      <!-- A filter's regular expression is the caller's, so it must run in linear time. -->
+      <groupId>com.google.re2j</groupId>
+      <artifactId>re2j</artifactId>
+    </dependency>
+  </dependencies>
+
+</project>

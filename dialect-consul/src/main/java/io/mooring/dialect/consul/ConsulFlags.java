@@ -1,0 +1,37 @@
+package io.mooring.dialect.consul;
+
+import io.mooring.config.DialectFlags;
+import io.mooring.config.Flag;
+import java.util.List;
+
+/** The flags of Consul's API. */
+public final class ConsulFlags implements DialectFlags {
+
+  static final String NAME = "consul";
+  static final String DATACENTER = "datacenter";
+  static final String NODES = "nodes";
+
+  @Override
+  public String name() {
+    return NAME;
+  }
+
+  @Override
+  public List<Option> options() {
+    return List.of(
+        new Option(
+            DATACENTER,
+            Flag.Kind.TEXT,
+            "dc1",
+            "the name of the only datacenter",
+            "[a-z0-9_-]{1,63}",
+            "must be small letters, digits, hyphens and underscores"),
+        new Option(
+            NODES,
+            Flag.Kind.TEXT,
+            "caller",
+            "caller: each client address has ids of its own; shared: all have the same",
+            "caller|shared",
+            "must be caller or shared"));
+  }
+}

@@ -1,0 +1,82 @@
+package io.mooring.config;
+
+import io.mooring.base.Check;
+import io.mooring.base.MemberUrl;
+import io.mooring.client.internal.Namespace;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A protocol of another registry that is turned on.
+ *
+ * @param name see {@link DialectFlags#name}
+ * @param namespace that of requests which name none
+ * @param options the values of its own flags, by {@link DialectFlags.Option#name}
+ */
+public record DialectSettings(
+    String name, URI listen, Namespace namespace, Map<String, String> options) {
+
+  static List<DialectSettings> read(Settings settings) {
+    List<DialectSettings> all = new ArrayList<>();
+    for (DialectFlags dialect : FlagCatalogue.instance().dialects()) {
+      Setting namespace = settings.get(dialect.name() + "-namespace");
+      if (!Namespace.isName(namespace.text())) {
+        throw namespace.refuse("must be up to 63 small letters, digits and inner hyphens");
+      }
+      Map<String, String> options = new HashMap<>();
+      for (DialectFlags.Option option : dialect.options()) {
+        Setting setting = settings.get(dialect.name() + "-" + option.name());
+        if (!setting.text().matches(option.pattern())) {
+          throw setting.refuse(option.rule());
+        }
+        options.put(option.name(), setting.text());
+      }
+      Setting listen = settings.get("listen-" + dialect.name());
+      if (listen.text().isEmpty()) {
+        continue;
+      }
+      if (!settings.get("catalogue").isTrue()) {
+        throw listen.refuse("needs the catalogue, which is turned off");
+      }
+      all.add(
+          new DialectSettings(
+              dialect.name(), url(listen), new Namespace(namespace.text()), Map.copyOf(options)));
+    }
+    return List.copyOf(all);
+  }
+
+  private static URI url(Setting setting) {
+    String rule = "must be an IP address and a port, as in 0.0.0.0:8080 or https://[::]:8443";
+    URI url;
+    try {
+      url = new URI(setting.text().contains("://") ? setting.text() : "http://" + setting.text());
+    } catch (URISyntaxException e) {
+      throw setting.refuse(rule);
+    }
+    if (MemberUrl.fault(url) != null
+        || MemberUrl.socketPath(url) != null
+        || !(MemberUrl.hasIpAddress(url) || MemberUrl.host(url).equals("localhost"))) {
+      throw setting.refuse(rule);
+    }
+    return url;
+  }
+
+  /** Returns the name of the flag for its address. */
+  public String flag() {
+    return "listen-" + name;
+  }
+
+  public String option(String option) {
+    return Check.present(options.get(option), "an option that is not declared");
+  }
+
+  /** Leaves out the options, which may have passwords. */
+  @Override
+  public String toString() {
+    return name + " at " + listen;
+  }
+}

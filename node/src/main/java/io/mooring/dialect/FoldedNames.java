@@ -1,0 +1,51 @@
+package io.mooring.dialect;
+
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Service;
+import io.mooring.client.internal.Namespace;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services of a namespace by their names in lower case, for protocols in which case does not
+ * count. The table of the newest view is kept. Any thread.
+ */
+public final class FoldedNames {
+
+  private record Table(
+      CatalogueView view, Namespace namespace, SortedMap<String, List<Service>> services) {}
+
+  private volatile @Nullable Table newest;
+
+  public static String fold(String name) {
+    return name.toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the services of a view; more than one have a name if they differ only in case. */
+  @SuppressWarnings("ReferenceEquality") // a view is far too large to compare
+  public SortedMap<String, List<Service>> in(CatalogueView view, Namespace namespace) {
+    Table table = newest;
+    if (table == null || table.view != view || !table.namespace.equals(namespace)) {
+      SortedMap<String, List<Service>> services = new TreeMap<>();
+      for (TreeCursor<Service> all = view.servicesIn(namespace); all.next(); ) {
+        services
+            .computeIfAbsent(fold(all.value().name()), any -> new ArrayList<>(1))
+            .add(all.value());
+      }
+      table = new Table(view, namespace, Collections.unmodifiableSortedMap(services));
+      newest = table;
+    }
+    return table.services;
+  }
+
+  /** Returns the services with a name in any case. */
+  public List<Service> named(CatalogueView view, Namespace namespace, String name) {
+    return in(view, namespace).getOrDefault(fold(name), List.of());
+  }
+}

@@ -1,0 +1,255 @@
+package io.mooring.dialect;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.health.ProbePolicy;
+import io.mooring.raft.Consensus;
+import io.mooring.read.ReaderPool;
+import io.mooring.service.call.CallContext;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * All that a {@link Dialect} may use of its member. Each read and write of it is checked against
+ * the caller's permissions. One for each client loop, and confined to it.
+ */
+public final class RegistryAccess {
+
+  /** Changes of the catalogue that follow each other faster are reported together. */
+  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private static final WireError NOT_WHOLE =
+      new TransportError(
+          Code.UNAVAILABLE,
+          "mooring: the catalogue is still loading, or is beyond --catalogue-max-bytes");
+
+  /** The parts of the member that all loops share. */
+  public record Shared(
+      long memberId,
+      Consensus consensus,
+      LongSupplier leaderlessNs,
+      Catalogue catalogue,
+      ProbePolicy policy,
+      ReaderPool readers) {}
+
+  /** A whole catalogue, and the caller who reads it. Any thread. */
+  public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
+
+    private Reading(CatalogueView view, CatalogueService.Reader reader) {
+      this(view, reader, Selection.of(reader::mayRead));
+    }
+
+    /** Returns the instances of services that the caller may see. */
+    public List<Named> instances(List<Service> services) {
+      List<Named> all = new ArrayList<>();
+      for (Service service : services) {
+        selection.forEach(service, instance -> all.add(new Named(service.fullName(), instance)));
+      }
+      return all;
+    }
+
+    /** Returns a text that is equal for two readings only if they see the same of services. */
+    public String version(List<Service> services) {
+      StringBuilder version = new StringBuilder();
+      for (Service service : services) {
+        version.append(service.revision()).append(',');
+        if (selection.count(service).total() != service.tally().total()) {
+          version.append(user());
+        }
+      }
+      return version.toString();
+    }
+
+    /** Returns a text that stands for the caller's permissions. */
+    public String user() {
+      return reader.view().auth().revision() + ":" + reader.user();
+    }
+  }
+
+  /** An instance, and the exact name of its service. */
+  public record Named(ServiceName service, Instance instance) {
+    public InstanceName name() {
+      return new InstanceName(service, instance.id());
+    }
+  }
+
+  private final VertxLoop loop;
+  private final Shared member;
+  private final CatalogueService service;
+  private final InstanceRegistrar registrar;
+  private final StoreAccess store;
+
+  public RegistryAccess(
+      VertxLoop loop,
+      Shared member,
+      CatalogueService service,
+      InstanceRegistrar registrar,
+      StoreAccess store) {
+    this.loop = loop;
+    this.member = member;
+    this.service = service;
+    this.registrar = registrar;
+    this.store = store;
+  }
+
+  public VertxLoop loop() {
+    return loop;
+  }
+
+  public InstanceRegistrar registrar() {
+    return registrar;
+  }
+
+  public StoreAccess store() {
+    return store;
+  }
+
+  /** Returns the time on the clock of the catalogue's changes. Any thread. */
+  public long unixMs() {
+    return member.catalogue.unixMs();
+  }
+
+  public boolean isLeader() {
+    return leaderId() == member.memberId;
+  }
+
+  /** Returns 0 while this member knows no leader. */
+  public long leaderId() {
+    return member.consensus.status().leaderId();
+  }
+
+  /** Returns for how long this member has known no leader. */
+  public long leaderlessNs() {
+    return member.leaderlessNs.getAsLong();
+  }
+
+  public List<Member> members() {
+    return member.consensus.view().members().list();
+  }
+
+  /** Returns the revision that this member has applied. */
+  public long revision() {
+    return member.consensus.view().revision();
+  }
+
+  /** Returns the newest view, which may lag or not be whole. No permission is checked. */
+  public CatalogueView view() {
+    return member.catalogue.view();
+  }
+
+  /**
+   * Authenticates a caller, and reads the catalogue for it. Fails unless that is whole.
+   *
+   * @param sure whether it must have every write that the cluster has confirmed, which needs a
+   *     leader; otherwise it has all that this member has applied
+   */
+  public Future<Reading> read(CallContext context, boolean sure) {
+    return service
+        .reader(context)
+        .compose(
+            reader -> {
+              Future<?> applied =
+                  sure
+                      ? member.consensus.linearizable(loop, context.deadlineNs())
+                      : Future.succeededFuture();
+              return applied
+                  .compose(done -> member.catalogue.current(loop))
+                  .map(view -> new Reading(whole(view), reader));
+            });
+  }
+
+  /**
+   * Reads the newest view, with the permissions that the caller of an earlier reading has now.
+   *
+   * @throws EtcdException if its user is gone, or the catalogue is not whole
+   */
+  public Reading again(CatalogueService.Reader earlier) {
+    return new Reading(whole(view()), service.refresh(earlier));
+  }
+
+  private static CatalogueView whole(CatalogueView view) {
+    if (!view.loaded() || view.incomplete()) {
+      throw NOT_WHOLE.exception();
+    }
+    return view;
+  }
+
+  /** As {@link InstanceRegistrar#edit}; it completes when this member's catalogue has the edit. */
+  public Future<Boolean> edit(CallContext context, InstanceName name, InstanceRegistrar.Edit edit) {
+    return registrar.edit(context, name, edit).compose(this::published);
+  }
+
+  /** Completes with a result when the catalogue has all that this member has applied. */
+  public <T> Future<T> published(T result) {
+    return member.catalogue.current(loop).map(result);
+  }
+
+  /** Fails unless the caller may write an instance, and the member may run the probes of checks. */
+  public Future<?> admit(CallContext context, InstanceName name, List<HealthCheck> checks) {
+    return registrar
+        .mayEdit(context, name)
+        .compose(allowed -> member.policy.admit(loop.context(), checks));
+  }
+
+  /**
+   * Runs a task on this loop soon after each change of the catalogue.
+   *
+   * @param wanted asked on the catalogue's thread, so that an idle loop is not woken
+   */
+  public void onChange(BooleanSupplier wanted, Runnable task) {
+    AtomicBoolean planned = new AtomicBoolean();
+    Runnable run =
+        () -> {
+          planned.set(false);
+          task.run();
+        };
+    member.catalogue.addListener(
+        () -> {
+          if (wanted.getAsBoolean() && planned.compareAndSet(false, true)) {
+            loop.execute(() -> loop.timer(GATHER_NS, run));
+          }
+        });
+  }
+
+  /** Does work that may take long on a reader thread, and completes on this loop. */
+  public <T> Future<T> offLoop(Supplier<T> work) {
+    Promise<T> result = loop.promise();
+    Runnable task =
+        () -> {
+          try {
+            result.complete(work.get());
+          } catch (RuntimeException e) {
+            result.fail(e);
+          }
+        };
+    return member.readers.offer(task)
+        ? result.future()
+        : Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+  }
+
+  /** Makes any text a name or an id, by percent-encoding what a key's segment cannot hold. */
+  public static String segment(String text) {
+    return text.replace("%", "%25").replace("/", "%2F");
+  }
+}

@@ -1,0 +1,266 @@
+package io.mooring.it.dialect;
+
+import static io.mooring.it.dialect.ConsulClient.indexOf;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.client.MooringClient;
+import io.mooring.testkit.MooringCluster;
+import io.vertx.core.json.JsonObject;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Consul's API, by the virtual clock. {@code examples/moving} has the real programs. */
+class ConsulIT {
+
+  private static final String REGISTER = "agent/service/register";
+  private static final String PAY =
+      "{'Name':'pay','ID':'a/1','Port':80,'Tags':['v1'],"
+          + "'Meta':{'zone':'eu'},'Check':{'TTL':'30s'}}";
+
+  private static MooringCluster cluster;
+  private ConsulClient consul;
+  private ConsulClient other;
+
+  @BeforeAll
+  static void start() {
+    cluster = MooringCluster.builder().members(3).consul().start();
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    cluster.reset();
+    consul = ConsulClient.of(cluster.followers().get(0));
+    other = ConsulClient.of(cluster.followers().get(1));
+  }
+
+  private static HttpResponse<String> answer(CompletableFuture<HttpResponse<String>> query) {
+    return query.orTimeout(40, TimeUnit.SECONDS).join();
+  }
+
+  @Test
+  void aTtlCheckIsRenewedAtAnyMemberAndALateHeartbeatRevivesIt() {
+    consul.put(REGISTER, PAY);
+    assertThat(other.ids("health/service/pay?passing")).isEmpty();
+    other.put("agent/check/pass/service:a%2F1", "");
+    assertThat(
+            consul
+                .list("health/service/pay?passing&tag=V1")
+                .get(0)
+                .getJsonObject("Service")
+                .getMap())
+        .containsEntry("Address", "")
+        .containsEntry("Meta", Map.of("zone", "eu"))
+        .containsEntry("Weights", Map.of("Passing", 1, "Warning", 1));
+
+    long passing = consul.index("health/service/pay");
+    cluster.advance(Duration.ofSeconds(20));
+    consul.put("agent/check/pass/service:a/1?note=other", "");
+    other.put(REGISTER, PAY);
+    cluster.advance(Duration.ofSeconds(20));
+    assertThat(consul.index("health/service/pay")).isEqualTo(passing);
+
+    cluster.advance(Duration.ofSeconds(11));
+    assertThat(consul.list("health/state/critical")).hasSize(1);
+    consul.put("agent/check/update/service:a/1", "{'Status':'warning','Output':'slow'}");
+    assertThat(other.code("GET agent/health/service/id/a/1")).isEqualTo(429);
+
+    consul.put("agent/service/maintenance/a/1?enable=true&reason=why", "");
+    consul.put(REGISTER, PAY);
+    assertThat(other.get("health/checks/pay")).contains("Service Maintenance Mode", "why", "slow");
+    other.put("agent/service/deregister/a/1", "");
+    assertThat(consul.get("agent/services")).isEqualTo("{}");
+    assertThat(consul.send("PUT agent/check/pass/service:a/1", "").body())
+        .contains("Unknown check ID", "does not have associated TTL");
+  }
+
+  @Test
+  void idsBelongToTheirNodeAndServicesToTheirNamespace() {
+    consul.put(REGISTER, "{'Name':'old','ID':'a'}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'a','Tags':['x']}");
+    consul.put(
+        "catalog/register",
+        "{'Node':'n','Address':'10.0.0.2','Service':{'Service':'pay','ID':'a'}}");
+    consul.put(REGISTER + "?ns=test", "{'Name':'hidden'}");
+
+    assertThat(other.get("catalog/services")).isEqualTo("{\"pay\":[\"x\"]}");
+    assertThat(other.get("catalog/services?ns=test")).isEqualTo("{\"hidden\":[]}");
+    assertThat(other.list("catalog/nodes"))
+        .extracting(it -> it.getString("Node"))
+        .containsExactly("127.0.0.1", "n");
+    assertThat(other.list("catalog/service/pay?filter=x+not+in+ServiceTags"))
+        .extracting(it -> it.getString("Address"))
+        .containsExactly("10.0.0.2");
+    other.put("catalog/deregister", "{'Node':'n'}");
+    assertThat(consul.ids("health/service/pay")).containsExactly("a");
+  }
+
+  @Test
+  void aBlockingQueryWakesForItsOwnChangesWithAGreaterIndex() {
+    consul.put(REGISTER, "{'Name':'pay','ID':'a'}");
+    long before = consul.index("health/service/pay");
+    var pay = consul.block("health/service/pay");
+    other.put(REGISTER, "{'Name':'other'}");
+    HttpResponse<String> unchanged =
+        other.http().get("health/service/pay?wait=50ms&index=" + before);
+    assertThat(indexOf(unchanged)).isEqualTo(before);
+    assertThat(pay).isNotDone();
+
+    other.put("agent/service/deregister/a", "");
+    assertThat(answer(pay).body()).isEqualTo("[]");
+    assertThat(indexOf(answer(pay))).isGreaterThan(before);
+
+    var absent = consul.block("health/service/pay");
+    var names = consul.block("catalog/services");
+    other.put(REGISTER, "{'Name':'pay','ID':'b'}");
+    assertThat(answer(absent).body()).contains("\"ID\":\"b\"");
+    assertThat(answer(names).body()).contains("pay");
+  }
+
+  @Test
+  void theIndexOfAPrefixIsTheSameEverywhereAndRisesOnlyWithItsKeys() {
+    String app = "kv/config/app/?recurse";
+    consul.put("kv/config/app/a", "1");
+    consul.put("kv/config/app/deep/b?flags=18446744073709551615", "");
+    assertThat(consul.get(app)).contains("\"Flags\":18446744073709551615,\"Value\":null", "MQ==");
+    assertThat(consul.get("kv/config/app/?keys&separator=/"))
+        .isEqualTo("[\"config/app/a\",\"config/app/deep/\"]");
+
+    var waiting = consul.block(app);
+    var unused = consul.block("kv/config/none/?recurse");
+    long before = consul.index(app);
+    other.put("kv/config/other/c", "1");
+    other.ok("DELETE kv/config/other/?recurse", "");
+    other.put("kv/config/app/a", "1");
+    assertThat(answer(unused).statusCode()).isEqualTo(404);
+    assertThat(other.index(app)).isEqualTo(before);
+
+    other.ok("DELETE kv/config/app/deep/b", "");
+    long after = indexOf(answer(waiting));
+    assertThat(after).isGreaterThan(before);
+    cluster.compact();
+    cluster.followers().get(1).restart();
+    await().ignoreExceptions().until(() -> other.index(app) == after);
+
+    long modified = consul.list("kv/config/app/a").get(0).getLong("ModifyIndex");
+    assertThat(consul.put("kv/config/app/a?cas=0", "2")).isEqualTo("false");
+    assertThat(consul.put("kv/config/app/a?cas=" + modified, "2")).isEqualTo("true");
+    assertThat(consul.ok("DELETE kv/config/app/a?cas=" + modified, "")).isEqualTo("false");
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      client.blocking().put("/consul/kv/config/app/a", "3");
+    }
+    assertThat(consul.get("kv/config/app/a?raw")).isEqualTo("3");
+  }
+
+  private String session(String fields) {
+    return new JsonObject(consul.put("session/create", fields)).getString("ID");
+  }
+
+  @Test
+  void aLockHasOneHolderAndEndsWithItsSessionAfterTheDelay() {
+    String first = session("{'TTL':'100s','LockDelay':'60s'}");
+    String second = session("{'Behavior':'delete','LockDelay':0}");
+    assertThat(consul.put("kv/lock?acquire=" + first, "a")).isEqualTo("true");
+    assertThat(other.put("kv/lock?acquire=" + second, "b")).isEqualTo("false");
+    assertThat(other.put("kv/lock?release=" + second, "b")).isEqualTo("false");
+    cluster.advance(Duration.ofSeconds(150));
+    other.put("session/renew/" + first, "");
+    cluster.advance(Duration.ofSeconds(150));
+    assertThat(consul.get("kv/lock")).contains(first);
+
+    var waiting = other.block("kv/lock");
+    cluster.advance(Duration.ofSeconds(51));
+    assertThat(answer(waiting).body()).doesNotContain("Session");
+    assertThat(consul.code("PUT session/renew/" + first)).isEqualTo(404);
+    assertThat(consul.code("PUT kv/lock?acquire=" + first)).isEqualTo(500);
+    assertThat(other.put("kv/lock?acquire=" + second, "b")).isEqualTo("false");
+    cluster.advance(Duration.ofSeconds(61));
+    assertThat(other.put("kv/lock?acquire=" + second, "b")).isEqualTo("true");
+    assertThat(consul.get("kv/lock")).contains("\"LockIndex\":2");
+
+    consul.put("session/destroy/" + second, "");
+    assertThat(consul.code("GET kv/lock")).isEqualTo(404);
+    assertThat(consul.get("session/list")).isEqualTo("[]");
+  }
+
+  @Test
+  void ofManyWhoLockAtOnceOneSucceeds() {
+    List<CompletableFuture<String>> attempts =
+        IntStream.range(0, 8).mapToObj(i -> session("")).toList().stream()
+            .map(id -> CompletableFuture.supplyAsync(() -> other.put("kv/race?acquire=" + id, id)))
+            .toList();
+    assertThat(attempts.stream().map(CompletableFuture::join)).containsOnlyOnce("true");
+  }
+
+  @Test
+  void whatMooringDoesNotHaveIsRefused() {
+    assertThat(consul.code("GET connect/ca/roots")).isEqualTo(404);
+    assertThat(consul.code("GET acl/tokens")).isEqualTo(401);
+    assertThat(consul.code("GET catalog/services?dc=dc2")).isEqualTo(500);
+    assertThat(consul.code("GET catalog/services?filter=Nothing==1")).isEqualTo(400);
+    assertThat(consul.code("GET catalog/services?index=1&wait=5")).isEqualTo(400);
+    assertThat(consul.code("GET agent/service/deregister/a")).isEqualTo(405);
+    assertThat(consul.send("PUT kv/a", "x".repeat(600_000)).statusCode()).isEqualTo(413);
+    assertThat(
+            consul
+                .send("PUT " + REGISTER, "{'Name':'a','Check':{'TCP':'a:1','Interval':'1s'}}")
+                .body())
+        .contains("health-check-networks");
+  }
+
+  @Test
+  void aTokenIsAUsersPassword() {
+    try (MooringCluster secured =
+        MooringCluster.builder()
+            .consul()
+            .user("root", "r")
+            .user("app", "p", "/consul/kv/app/")
+            .start()) {
+      ConsulClient anybody = ConsulClient.of(secured.member(0));
+      ConsulClient root = anybody.as("root:r");
+      ConsulClient app = anybody.as("app:p");
+      root.put(REGISTER, PAY);
+      root.put("kv/secret", "s");
+      String session = new JsonObject(root.put("session/create", "")).getString("ID");
+      assertThat(root.ids("health/service/pay")).hasSize(1);
+      app.put("kv/app/a", "1");
+
+      assertThat(anybody.get("kv/app/a?raw&token=app:p")).isEqualTo("1");
+      for (String list :
+          List.of("health/service/pay", "health/state/any", "catalog/nodes", "session/list")) {
+        assertThat(app.get(list)).as(list).isEqualTo("[]");
+        assertThat(anybody.code("GET " + list)).as(list).isEqualTo(403);
+      }
+      assertThat(app.get("catalog/services") + app.get("agent/services")).isEqualTo("{}{}");
+      for (String refused :
+          List.of(
+              "GET kv/secret",
+              "GET kv/?recurse",
+              "PUT kv/secret",
+              "DELETE kv/?recurse",
+              "PUT agent/check/pass/service:a/1",
+              "PUT agent/service/deregister/a/1")) {
+        assertThat(app.code(refused)).as(refused).isEqualTo(403);
+      }
+      app.put("session/destroy/" + session, "");
+      assertThat(root.get("session/list")).contains(session);
+      assertThat(anybody.as("app:wrong").send("GET kv/app/a", "").body())
+          .isEqualTo("ACL not found");
+      assertThat(anybody.get("status/leader")).contains("127.0.0.1:");
+    }
+  }
+}

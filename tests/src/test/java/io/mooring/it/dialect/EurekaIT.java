@@ -1,0 +1,251 @@
+package io.mooring.it.dialect;
+
+import static io.mooring.it.dialect.EurekaClient.instance;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.mooring.testing.CatalogueClient;
+import io.mooring.testkit.ClusterMember;
+import io.mooring.testkit.MooringCluster;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.List;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Eureka's protocol, by the virtual clock. {@code examples/moving} has the real programs. */
+class EurekaIT {
+
+  private static MooringCluster cluster;
+  private EurekaClient eureka;
+
+  @BeforeAll
+  static void start() {
+    cluster = MooringCluster.builder().members(3).eureka().consul().start();
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    cluster.reset();
+    eureka = EurekaClient.of(cluster.followers().get(0));
+  }
+
+  private static long revision() {
+    return new CatalogueClient(cluster.leader().clientUrl().getPort())
+        .get("instances")
+        .getLong("revision");
+  }
+
+  @Test
+  void aHeartbeatAtAnyMemberWritesNothingAndOutlastsLeadersAndRestarts() {
+    assertThat(eureka.code("PUT apps/PAY/a:1")).isEqualTo(404);
+    assertThat(eureka.register(instance("pay", "a:1"))).isEqualTo(204);
+    assertThat(eureka.register(instance("pay", "dead"))).isEqualTo(204);
+    long registered = revision();
+    cluster.advance(Duration.ofSeconds(60));
+    for (ClusterMember member : cluster.members()) {
+      assertThat(EurekaClient.of(member).code("PUT apps/PAY/a%3A1?lastDirtyTimestamp=100"))
+          .isEqualTo(200);
+    }
+    assertThat(eureka.register(instance("pay", "a:1"))).isEqualTo(204);
+    assertThat(revision()).isEqualTo(registered);
+    assertThat(eureka.code("PUT apps/PAY/a:1?lastDirtyTimestamp=101")).isEqualTo(404);
+
+    cluster.advance(Duration.ofSeconds(40));
+    await().until(() -> eureka.each("apps/", "status"), List.of("a:1 UP")::equals);
+
+    cluster.leader().kill();
+    await().until(() -> eureka.code("PUT apps/PAY/a:1"), code -> code != 503);
+    cluster.members().forEach(ClusterMember::kill);
+    cluster.members().forEach(ClusterMember::restart);
+    assertThat(
+            await()
+                .ignoreExceptions()
+                .until(() -> eureka.code("PUT apps/PAY/a:1"), code -> code != 503))
+        .isEqualTo(200);
+  }
+
+  @Test
+  void anOverrideOutlastsRegistrationsAndHidesNoOwnFailure() {
+    eureka.register(instance("pay", "a"));
+    assertThat(eureka.code("PUT apps/pay/a/status?value=OUT_OF_SERVICE")).isEqualTo(200);
+    assertThat(eureka.code("PUT apps/pay/a/status?value=away")).isEqualTo(400);
+    eureka.register(instance("pay", "a").put("lastDirtyTimestamp", 101));
+    assertThat(eureka.each("apps", "status")).containsExactly("a OUT_OF_SERVICE");
+
+    eureka.register(instance("pay", "a").put("lastDirtyTimestamp", 102).put("status", "DOWN"));
+    eureka.register(instance("pay", "a").put("lastDirtyTimestamp", 99));
+    assertThat(eureka.each("apps", "status")).containsExactly("a DOWN");
+
+    eureka.register(instance("pay", "a").put("lastDirtyTimestamp", 103));
+    assertThat(eureka.code("DELETE apps/pay/a/status")).isEqualTo(200);
+    assertThat(eureka.code("PUT apps/pay/a/metadata?zone=eu+1")).isEqualTo(200);
+    assertThat(eureka.each("vips/PAY", "status")).containsExactly("a UP");
+    assertThat(eureka.each("apps", "metadata")).containsExactly("a {\"zone\":\"eu 1\"}");
+    assertThat(eureka.code("DELETE apps/pay/a")).isEqualTo(200);
+    assertThat(eureka.code("DELETE apps/pay/a")).isEqualTo(404);
+    assertThat(eureka.code("GET apps/pay")).isEqualTo(404);
+  }
+
+  @Test
+  void aDeltaHasTheLastThreeMinutesOrForcesAWholeFetch() {
+    try (MooringCluster fresh = MooringCluster.builder().eureka().start()) {
+      EurekaClient client = EurekaClient.of(fresh.member(0));
+      JsonObject lease = JsonObject.of("durationInSecs", 9_000);
+      client.register(instance("pay", "old").put("leaseInfo", lease));
+      client.register(instance("pay", "changed").put("leaseInfo", lease));
+      client.register(instance("pay", "left").put("leaseInfo", lease));
+      assertThat(client.hash("apps/delta")).isEqualTo("RESYNC");
+
+      fresh.advance(Duration.ofMinutes(4));
+      client.code("PUT apps/pay/changed/status?value=OUT_OF_SERVICE");
+      client.code("DELETE apps/pay/left");
+      client.register(instance("pay", "new"));
+      assertThat(client.each("apps/delta", "actionType"))
+          .containsExactly("left DELETED", "new ADDED", "changed MODIFIED");
+      String first = client.hash("apps/delta");
+      fresh.advance(Duration.ofSeconds(31)); // each client has its turn for a whole fetch
+      assertThat(List.of(first, client.hash("apps/delta"))).contains("OUT_OF_SERVICE_1_UP_2_");
+    }
+  }
+
+  @Test
+  void everyProtocolSeesTheInstancesOfAll() throws IOException {
+    ConsulClient consul = ConsulClient.of(cluster.followers().get(0));
+    eureka.register(instance("PAY", "e"));
+    consul.put("agent/service/register", "{'Name':'Pay','ID':'c','Port':81}");
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      client
+          .registry()
+          .register(ServiceInstance.builder("pay", "https://10.0.0.9:82").id("m").build())
+          .join();
+
+      assertThat(client.blocking().instances("pay"))
+          .extracting(ServiceInstance::id)
+          .contains("e", "m");
+      assertThat(consul.ids("health/service/pAy?passing")).containsExactlyInAnyOrder("e", "c", "m");
+      assertThat(eureka.each("apps", "hostName"))
+          .containsExactlyInAnyOrder("e host", "c@127.0.0.1 127.0.0.1", "m 10.0.0.9");
+      assertThat(eureka.register(instance("pay", "m"))).isEqualTo(400);
+
+      byte[] zipped =
+          eureka
+              .http()
+              .send("GET apps", "", BodyHandlers.ofByteArray(), "Accept-Encoding", "gzip")
+              .body();
+      try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(zipped))) {
+        assertThat(new String(in.readAllBytes(), UTF_8))
+            .isEqualTo(eureka.http().get("apps").body())
+            .contains("<apps__hashcode>UP_3_<", "<securePort enabled=\"true\">82<");
+      }
+    }
+  }
+
+  private static JsonObject item(String action, String id, long dirtyMs) {
+    return JsonObject.of(
+            "appName", "PAY", "id", id, "action", action, "lastDirtyTimestamp", dirtyMs)
+        .put("instanceInfo", instance("PAY", id));
+  }
+
+  private List<Object> replicate(JsonObject... items) {
+    JsonObject batch = JsonObject.of("replicationList", new JsonArray(List.of(items)));
+    return new JsonObject(eureka.post("peerreplication/batch/", batch).body())
+        .getJsonArray("responseList").stream()
+            .map(result -> ((JsonObject) result).getValue("statusCode"))
+            .toList();
+  }
+
+  @Test
+  void aPeerCancelsNoInstanceThatHasMovedHere() {
+    assertThat(
+            replicate(
+                item("Heartbeat", "a", 100),
+                item("Register", "a", 100),
+                item("Heartbeat", "a", 99),
+                item("Register", "b", 100),
+                item("Dance", "b", 100)))
+        .containsExactly(404, 200, 409, 200, 400);
+
+    assertThat(eureka.code("PUT apps/PAY/a")).isEqualTo(200);
+    assertThat(replicate(item("Cancel", "a", 0), item("Cancel", "b", 0))).containsExactly(200, 200);
+    assertThat(eureka.each("apps", "status")).containsExactly("a UP");
+  }
+
+  @Test
+  void aMemberThatIsCutOffSendsItsClientsOnAndKeepsItsList() {
+    eureka.register(instance("pay", "a"));
+    cluster.partition(cluster.followers().get(0));
+
+    assertThat(eureka.code("PUT apps/PAY/unknown")).isEqualTo(503);
+    assertThat(eureka.each("apps", "status")).containsExactly("a UP");
+  }
+
+  @Test
+  void usersSeeAndWriteWhatTheirRolesAllowInTheListenersNamespace() {
+    String root = "/namespaces/test";
+    try (MooringCluster secured =
+        MooringCluster.builder()
+            .eureka()
+            .flag("eureka-namespace", "test")
+            .user("root", "r")
+            .user(
+                "pay",
+                "p:1",
+                root + "/services/pay/",
+                root + "/mooring/registry/standby/pay/",
+                root + "/mooring/registry/control/pay/")
+            .start()) {
+      EurekaClient anybody = EurekaClient.of(secured.member(0));
+      EurekaClient pay = anybody.as("pay:p:1");
+      assertThat(anybody.as("root:r").register(instance("bank", "b"))).isEqualTo(204);
+      assertThat(pay.register(instance("pay", "a"))).isEqualTo(204);
+
+      assertThat(anybody.as("root:r").each("apps", "app")).containsExactly("b BANK", "a PAY");
+      assertThat(anybody.as("root:r").each("apps/delta", "app")).hasSize(2);
+      for (String list : List.of("apps", "apps/delta")) {
+        assertThat(pay.each(list, "app")).containsExactly("a PAY");
+      }
+      assertThat(pay.each("vips/bank", "app")).isEmpty();
+      assertThat(pay.code("GET instances/b")).isEqualTo(404);
+      assertThat(pay.register(instance("bank", "c"))).isEqualTo(403);
+      for (String write :
+          List.of("PUT apps/BANK/b", "DELETE apps/BANK/b", "PUT apps/BANK/b/status?value=DOWN")) {
+        assertThat(pay.code(write)).as(write).isEqualTo(403);
+        assertThat(anybody.code(write)).as(write).isEqualTo(401);
+      }
+      assertThat(anybody.code("GET apps")).isEqualTo(401);
+      assertThat(anybody.as("pay:wrong").code("GET apps")).isEqualTo(401);
+    }
+  }
+
+  @Test
+  void badRequestsAreRefusedAtOnce() {
+    JsonObject large = instance("pay", "a").put("metadata", JsonObject.of("a", "x".repeat(40_000)));
+    assertThat(eureka.register(large)).isEqualTo(400);
+    assertThat(eureka.register(large.put("sid", "x".repeat(5 << 20)))).isEqualTo(413);
+    assertThat(eureka.post("apps/other", JsonObject.of("instance", instance("pay", "a"))).body())
+        .contains("Mismatched appName");
+    assertThat(eureka.http().send("POST apps/pay", "{", "Content-Type", "application/json").body())
+        .contains("not well-formed");
+    assertThat(
+            eureka.http().send("PUT apps/pay/a", "", "Origin", "http://other.example").statusCode())
+        .isEqualTo(403);
+    assertThat(eureka.hash("apps")).isEmpty();
+  }
+}
