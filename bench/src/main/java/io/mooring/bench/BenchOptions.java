@@ -28,7 +28,8 @@ final class BenchOptions {
   static final int REGISTRY_WATCHERS = 200;
 
   /** The loads of the catalogue, which start members with flags of their own. */
-  private static final List<String> OWN_MEMBERS = List.of("catalogue", ChecksBench.NAME);
+  private static final List<String> OWN_MEMBERS =
+      List.of("catalogue", ChecksBench.NAME, "eureka", "consul", EurekaFaultsBench.NAME);
 
   /** Instances of the load {@code catalogue}, unless others are asked for. */
   static final int CATALOGUE_INSTANCES = 100_000;
@@ -153,7 +154,7 @@ final class BenchOptions {
     if (has("cert") != has("key")) {
       throw new IllegalArgumentException("--cert and --key belong together");
     }
-    for (String file : List.of("cacert", "cert", "key")) {
+    for (String file : List.of("cacert", "cert", "key", "peer")) {
       if (has(file) && !Files.isReadable(Path.of(value(file, "")))) {
         throw new IllegalArgumentException("--" + file + ": cannot read " + value(file, ""));
       }
@@ -404,6 +405,11 @@ final class BenchOptions {
   Credentials credentials() {
     return new Credentials(
         path("cacert"), path("cert"), path("key"), has("user") ? value("user", "") : null);
+  }
+
+  /** The real server beside which a protocol of another registry is measured; null for none. */
+  @Nullable Path peer() {
+    return path("peer");
   }
 
   private @Nullable Path path(String name) {

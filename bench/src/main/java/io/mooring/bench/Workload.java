@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
+import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.target.Disk;
 import java.io.IOException;
@@ -41,10 +42,17 @@ interface Workload {
           new QuietBench(name, options, connector, disk, progress);
       case "catalogue" -> new CatalogueBench(options, connector, progress);
       case ChecksBench.NAME -> new ChecksBench(options, connector, progress);
+      case "eureka", "consul" -> new DialectBench(name, options, connector, progress);
+      case EurekaFaultsBench.NAME -> new EurekaFaultsBench(options, connector, progress);
       case BenchOptions.REGISTRY_CALLS ->
           new MixBench(
               "Calls of a service registry", Mix.parse(name, space), options, disk, progress);
       default -> new MixBench(name, Mix.parse(name, space), options, disk, progress);
     };
+  }
+
+  /** Returns the servers beside the targets that {@link #measure} has started itself. */
+  default List<Report.TargetFacts> peers() {
+    return List.of();
   }
 }

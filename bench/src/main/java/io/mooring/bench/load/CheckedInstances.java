@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import static io.mooring.bench.load.HttpCalls.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.bench.client.Endpoint;
@@ -20,7 +21,6 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -149,7 +149,7 @@ public final class CheckedInstances implements AutoCloseable {
       socket.setSoTimeout(PATIENCE_SECONDS * 1_000);
       socket.connect(dns);
       for (int gone = 0; gone < count; LockSupport.parkNanos(POLL_NS)) {
-        for (String service : diedNs.keySet()) {
+        for (String service : List.copyOf(diedNs.keySet())) {
           if (!isInDns(socket, service)) {
             longestNs = Math.max(longestNs, System.nanoTime() - diedNs.remove(service));
             gone++;
@@ -172,18 +172,6 @@ public final class CheckedInstances implements AutoCloseable {
     socket.send(new DatagramPacket(message.array(), message.position()));
     socket.receive(new DatagramPacket(message.array(), message.capacity()));
     return message.getShort(DNS_ANSWER_COUNT_AT) > 0;
-  }
-
-  private static <T> T await(Future<T> future) throws IOException {
-    try {
-      return future
-          .toCompletionStage()
-          .toCompletableFuture()
-          .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
-          .join();
-    } catch (CompletionException e) {
-      throw new IOException("checked instances: " + e.getCause(), e);
-    }
   }
 
   @Override

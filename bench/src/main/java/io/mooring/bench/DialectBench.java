@@ -1,0 +1,238 @@
+package io.mooring.bench;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.load.HttpCalls;
+import io.mooring.bench.load.HttpCalls.Call;
+import io.mooring.bench.load.HttpCalls.Reply;
+import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Report;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.RegistryServer;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One member in the protocol of Eureka or Consul, beside a real server of that. */
+final class DialectBench implements Workload {
+
+  private static final int INSTANCES = 1_000;
+  private static final int LANES = 64;
+  private static final int TTL_SECONDS = 3_600;
+  private static final int WAITING_QUERIES = 10_000;
+  private static final int READY_ATTEMPTS = 600;
+  private static final int POLL_MS = 200;
+
+  private record Server(String name, int port, List<Long> processes) {}
+
+  private final OtherRegistry protocol;
+  private final BenchOptions options;
+  private final Connector connector;
+  private final Progress progress;
+  private final int instances;
+  private List<Report.TargetFacts> peers = List.of();
+  private final Metric heartbeats =
+      new Metric("Heartbeats", "from 64 connections", Unit.PER_SECOND, true);
+  private final Metric lists =
+      new Metric("Lists", "from 64 connections, which accept gzip", Unit.PER_SECOND, true);
+  private final Metric memory =
+      new Metric("Memory", "after each round, without files", Unit.BYTES, false);
+  private final Metric toQueries =
+      new Metric(
+          "Change to the last blocking query",
+          "from sending a registration until all that wait for its service have their answer",
+          Unit.MICROSECONDS,
+          false);
+
+  DialectBench(String name, BenchOptions options, Connector connector, Progress progress) {
+    this.protocol = OtherRegistry.valueOf(name.toUpperCase(Locale.ROOT));
+    this.options = options;
+    this.connector = connector;
+    this.progress = progress;
+    this.instances = options.instances(INSTANCES);
+  }
+
+  /** Returns about how long one target takes with a peer, beside its start. */
+  static double seconds(BenchOptions options) {
+    return 60 + 4.0 * (options.warmUpSeconds() + options.rounds() * options.seconds());
+  }
+
+  @Override
+  public void warmUp(Subject subject) {
+    // The members that are measured do not run yet.
+  }
+
+  @Override
+  public Section measure(List<Subject> subjects) throws IOException {
+    Subject subject = subjects.get(0);
+    int port = RegistryServer.freePort();
+    List<String> flags = List.of("--listen-" + protocol.word() + "=127.0.0.1:" + port);
+    try (Subject member =
+            Subject.prepare(
+                subject.servers().startVariant(protocol.word(), flags),
+                connector,
+                options.space(),
+                options);
+        RegistryServer peer = startPeer();
+        HttpCalls calls = new HttpCalls(LANES)) {
+      List<Server> servers = new ArrayList<>();
+      servers.add(new Server(subject.target.name(), port, member.target.processes()));
+      if (peer != null) {
+        servers.add(new Server(protocol.word(), peer.port(), List.of(peer.pid())));
+        peers = List.of(new Report.TargetFacts(protocol.word(), peer.name(), "its defaults"));
+      }
+      compare(calls, servers);
+      if (protocol == OtherRegistry.CONSUL) {
+        wake(calls, servers.get(0));
+      }
+    }
+    return new Section(
+        protocol.word(),
+        ("%,d instances in services of %d, on one server. A list is the whole registry for Eureka,"
+                + " and one service for Consul, where %,d blocking queries wait in the end.")
+            .formatted(instances, OtherRegistry.PER_SERVICE, options.watchers(WAITING_QUERIES)),
+        Stream.of(heartbeats, lists, memory, toQueries)
+            .filter(it -> !it.targets().isEmpty())
+            .toList(),
+        List.of(),
+        Map.of(),
+        0,
+        List.of());
+  }
+
+  @Override
+  public List<Report.TargetFacts> peers() {
+    return peers;
+  }
+
+  private @Nullable RegistryServer startPeer() throws IOException {
+    Path program = options.peer();
+    if (program == null) {
+      return null;
+    }
+    return protocol == OtherRegistry.EUREKA
+        ? RegistryServer.eureka(program)
+        : RegistryServer.consul(program);
+  }
+
+  private void compare(HttpCalls calls, List<Server> servers) throws IOException {
+    for (Server server : servers) {
+      progress.step(protocol.word() + ": the instances register, " + server.name);
+      fill(calls, server.port);
+      rate(calls, options.warmUpSeconds(), number -> protocol.heartbeat(server.port, number));
+      rate(calls, options.warmUpSeconds(), number -> protocol.list(server.port, number));
+    }
+    for (int round = 0; round < options.rounds(); round++) {
+      for (Server server : servers) {
+        progress.step(
+            "%s: %d of %d, %s"
+                .formatted(protocol.word(), round + 1, options.rounds(), server.name));
+        int seconds = options.seconds();
+        heartbeats.add(server.name, rate(calls, seconds, i -> protocol.heartbeat(server.port, i)));
+        lists.add(server.name, rate(calls, seconds, i -> protocol.list(server.port, i)));
+        memory.add(server.name, ProcessUsage.of(server.processes).privateKib() * 1024.0);
+      }
+      Collections.rotate(servers, 1);
+    }
+    Collections.rotate(servers, -options.rounds());
+  }
+
+  /** Registers the instances, and waits until the lists have them. */
+  private void fill(HttpCalls calls, int port) throws IOException {
+    until(calls, protocol.register(port, 0, TTL_SECONDS), reply -> true);
+    calls.run(
+        () ->
+            calls.repeat(
+                LANES,
+                i -> i < instances,
+                i -> calls.expect(protocol.register(port, i, TTL_SECONDS), true)));
+    for (int i = 0;
+        i < instances;
+        i += protocol == OtherRegistry.EUREKA ? instances : OtherRegistry.PER_SERVICE) {
+      int expected =
+          protocol == OtherRegistry.EUREKA
+              ? instances
+              : Math.min(OtherRegistry.PER_SERVICE, instances - i);
+      until(calls, protocol.list(port, i), body -> protocol.count(body) == expected);
+    }
+  }
+
+  private static void until(HttpCalls calls, Call call, Predicate<Buffer> wanted)
+      throws IOException {
+    for (int attempt = 0; attempt < READY_ATTEMPTS; attempt++) {
+      if (calls.run(
+          () ->
+              calls
+                  .expect(call, true)
+                  .map(reply -> reply.body() != null && wanted.test(reply.body()))
+                  .otherwise(false))) {
+        return;
+      }
+      calls.run(() -> calls.delay(POLL_MS));
+    }
+    throw new IOException(call.path() + " does not give the expected answer");
+  }
+
+  private double rate(HttpCalls calls, int seconds, IntFunction<Call> call) throws IOException {
+    long startNs = System.nanoTime();
+    long ns = TimeUnit.SECONDS.toNanos(seconds);
+    int count =
+        calls.run(
+            () ->
+                calls.repeat(
+                    LANES,
+                    i -> System.nanoTime() - startNs < ns,
+                    i -> calls.expect(call.apply(i % instances), false)));
+    return count * 1e9 / (System.nanoTime() - startNs);
+  }
+
+  /** Queries wait for a service that has one instance. The first two rounds are a warm-up. */
+  private void wake(HttpCalls calls, Server server) throws IOException {
+    int queries = options.watchers(WAITING_QUERIES);
+    int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
+    Call list = protocol.list(server.port, number);
+    try (HttpCalls waiting = new HttpCalls(queries)) {
+      calls.run(() -> calls.expect(protocol.register(server.port, number, TTL_SECONDS), true));
+      for (int round = -2; round < options.rounds(); round++) {
+        progress.step("consul: %,d blocking queries, %s".formatted(queries, server.name));
+        String index = calls.run(() -> calls.expect(list, true)).index();
+        Call query = new Call(list.method(), list.port(), list.path() + "&index=" + index, "");
+        List<Future<Reply>> replies = new ArrayList<>();
+        waiting.run(
+            () ->
+                waiting.repeat(
+                    LANES,
+                    i -> i < queries,
+                    i -> {
+                      replies.add(waiting.expect(query, false));
+                      return waiting.delay(POLL_MS / 10);
+                    }));
+        calls.run(() -> calls.delay(10L * POLL_MS));
+        if (replies.stream().anyMatch(Future::isComplete)) {
+          throw new IOException("a blocking query has ended before the change; see ulimit -n");
+        }
+        Future<Long> endNs = Future.all(replies).map(all -> System.nanoTime());
+        Call change = protocol.register(server.port, number, TTL_SECONDS + round + 3);
+        long startNs = System.nanoTime();
+        calls.run(() -> calls.expect(change, true));
+        long tookNs = HttpCalls.await(endNs) - startNs;
+        if (round >= 0) {
+          toQueries.add(server.name, tookNs / 1e3);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.mooring.bench;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.load.HttpCalls;
+import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.RegistryServer;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+
+/** Many Eureka instances keep renewing on three members while the leader is killed. */
+final class EurekaFaultsBench implements Workload {
+
+  static final String NAME = "eureka-faults";
+
+  private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
+  private static final int MEMBERS = 3;
+  private static final int INSTANCES = 100_000;
+  private static final int LANES = 128;
+  private static final int INTERVAL_MS = 30_000;
+  private static final int TTL_SECONDS = 90;
+  private static final int RETRY_MS = 100;
+
+  /** After the kill, longer than a lease lasts. */
+  private static final int SECONDS = 120;
+
+  private final BenchOptions options;
+  private final Connector connector;
+  private final Progress progress;
+  private final int instances;
+  private final List<Integer> ports = new ArrayList<>();
+  private final AtomicInteger registered = new AtomicInteger();
+  private final AtomicInteger unknown = new AtomicInteger();
+  private volatile boolean ended;
+
+  EurekaFaultsBench(BenchOptions options, Connector connector, Progress progress) {
+    this.options = options;
+    this.connector = connector;
+    this.progress = progress;
+    this.instances = options.instances(INSTANCES);
+  }
+
+  static double seconds(BenchOptions options) {
+    return options.instances(INSTANCES) / 1_000.0 + options.seconds(SECONDS);
+  }
+
+  @Override
+  public void warmUp(Subject subject) {
+    // The members that are measured do not run yet.
+  }
+
+  @Override
+  public Section measure(List<Subject> subjects) throws IOException {
+    Subject subject = subjects.get(0);
+    List<List<String>> flags = new ArrayList<>();
+    for (int i = 0; i < MEMBERS; i++) {
+      ports.add(RegistryServer.freePort());
+      flags.add(List.of("--listen-eureka=127.0.0.1:" + ports.get(i)));
+    }
+    try (Subject cluster =
+            Subject.prepare(
+                subject.servers().startCluster(NAME, flags), connector, options.space(), options);
+        HttpCalls calls = new HttpCalls(2 * LANES)) {
+      return new Section(
+          NAME,
+          "%,d Eureka instances on three members renew every 30 s, while the leader is killed."
+              .formatted(instances),
+          run(subject.target.name(), cluster, calls),
+          List.of(),
+          Map.of(),
+          0,
+          List.of());
+    }
+  }
+
+  private List<Metric> run(String target, Subject cluster, HttpCalls calls) throws IOException {
+    progress.step(NAME + ": the instances register");
+    long startNs = System.nanoTime();
+    Future<Integer> renewals =
+        calls.start(() -> calls.repeat(1, round -> !ended, round -> renewAll(calls)));
+    calls.run(
+        () ->
+            calls.repeat(
+                LANES,
+                i -> i < instances,
+                i ->
+                    anywhere(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
+                        .onSuccess(status -> registered.incrementAndGet())));
+    double registerUs = (System.nanoTime() - startNs) / 1e3;
+    progress.step(NAME + ": the leader is killed");
+    int leader = cluster.leader();
+    cluster.servers().kill(leader);
+    calls.run(() -> calls.delay(1_000L * options.seconds(SECONDS)));
+    ended = true;
+    HttpCalls.await(renewals);
+    long privateKib = ProcessUsage.of(cluster.target.processes()).privateKib();
+    Buffer list =
+        calls
+            .run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0), true))
+            .body();
+    return List.of(
+        new Metric("Registration", "of all instances", Unit.MICROSECONDS, false)
+            .add(target, registerUs),
+        new Metric("Heartbeats answered with 404", "", Unit.COUNT, false)
+            .add(target, unknown.get()),
+        new Metric("Missing in the end", "from the whole list", Unit.COUNT, false)
+            .add(target, instances - (list == null ? 0 : EUREKA.count(list))),
+        new Metric("Memory", "of the two that are left, without files", Unit.BYTES, false)
+            .add(target, privateKib * 1024.0));
+  }
+
+  /** Renews, within one interval, those whose registrations have certainly ended. */
+  private Future<?> renewAll(HttpCalls calls) {
+    int count = registered.get() == instances ? instances : registered.get() * 9 / 10;
+    long startNs = System.nanoTime();
+    IntFunction<Future<?>> renew =
+        i -> {
+          long dueMs = (long) INTERVAL_MS * i / count - (System.nanoTime() - startNs) / 1_000_000;
+          Future<Void> due = dueMs > 0 ? calls.delay(dueMs) : Future.succeededFuture();
+          return due.compose(now -> anywhere(calls, i, port -> EUREKA.heartbeat(port, i)))
+              .onSuccess(status -> unknown.addAndGet(status == 404 ? 1 : 0));
+        };
+    return count == 0
+        ? calls.delay(INTERVAL_MS)
+        : calls.repeat(LANES, i -> i < count && !ended, renew);
+  }
+
+  /** Tries one member after the other, as Eureka's client does. */
+  private Future<Integer> anywhere(HttpCalls calls, int turn, IntFunction<HttpCalls.Call> call) {
+    return calls
+        .send(call.apply(ports.get(turn % MEMBERS)), true)
+        .map(HttpCalls.Reply::status)
+        .otherwise(0)
+        .compose(
+            status -> {
+              if (ended || (status != 0 && status != 503)) {
+                return Future.succeededFuture(status);
+              }
+              Future<Void> pause = status == 0 ? Future.succeededFuture() : calls.delay(RETRY_MS);
+              return pause.compose(now -> anywhere(calls, turn + 1, call));
+            });
+  }
+}

@@ -1,0 +1,159 @@
+package io.mooring.bench.load;
+
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Requests to one server over HTTP/1.1, from one event loop. */
+public final class HttpCalls implements AutoCloseable {
+
+  private static final int PATIENCE_SECONDS = 300;
+  private static final int CALL_TIMEOUT_MS = 120_000;
+
+  /**
+   * A reply.
+   *
+   * @param index the header {@code X-Consul-Index}; may be empty
+   * @param body null if only its length was kept
+   */
+  public record Reply(int status, String index, long bytes, @Nullable Buffer body) {}
+
+  /**
+   * A request.
+   *
+   * @param json its body; may be empty
+   */
+  public record Call(HttpMethod method, int port, String path, String json) {}
+
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final Context context = vertx.getOrCreateContext();
+  private final HttpClient http;
+
+  /** Opens at most so many connections to each port. */
+  public HttpCalls(int connections) {
+    http = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(connections));
+  }
+
+  /** Sends a request to a port on loopback. A body that is not kept may come compressed. */
+  public Future<Reply> send(Call call, boolean keepBody) {
+    RequestOptions options =
+        new RequestOptions()
+            .setMethod(call.method)
+            .setHost("127.0.0.1")
+            .setPort(call.port)
+            .setURI(call.path)
+            .setIdleTimeout(CALL_TIMEOUT_MS)
+            .putHeader("Accept", "application/json")
+            .putHeader("Content-Type", "application/json");
+    if (!keepBody) {
+      options.putHeader("Accept-Encoding", "gzip");
+    }
+    return http.request(options)
+        .compose(request -> request.send(call.json).compose(response -> read(response, keepBody)));
+  }
+
+  private static Future<Reply> read(HttpClientResponse response, boolean keepBody) {
+    String index = Objects.requireNonNullElse(response.getHeader("X-Consul-Index"), "");
+    if (keepBody) {
+      return response
+          .body()
+          .map(body -> new Reply(response.statusCode(), index, body.length(), body));
+    }
+    long[] bytes = {0};
+    return response
+        .handler(part -> bytes[0] += part.length())
+        .end()
+        .map(ended -> new Reply(response.statusCode(), index, bytes[0], null));
+  }
+
+  /** Like {@link #send}, but fails unless the status is one of success. */
+  public Future<Reply> expect(Call call, boolean keepBody) {
+    return send(call, keepBody)
+        .compose(
+            reply ->
+                reply.status / 100 == 2
+                    ? Future.succeededFuture(reply)
+                    : Future.failedFuture(call.path + ": HTTP " + reply.status));
+  }
+
+  /** Starts work on the event loop. */
+  public <T> Future<T> start(Supplier<Future<T>> work) {
+    Promise<T> result = Promise.promise();
+    context.runOnContext(
+        any -> Future.succeededFuture(work).compose(Supplier::get).onComplete(result));
+    return result.future();
+  }
+
+  /** Runs work on the event loop, and waits for it. */
+  public <T> T run(Supplier<Future<T>> work) throws IOException {
+    return await(start(work));
+  }
+
+  /** Waits for a result. Not on the event loop. */
+  public static <T> T await(Future<T> future) throws IOException {
+    try {
+      return future
+          .toCompletionStage()
+          .toCompletableFuture()
+          .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
+          .join();
+    } catch (CompletionException e) {
+      throw new IOException(String.valueOf(e.getCause()), e);
+    }
+  }
+
+  /** Completes on the event loop after a time. */
+  public Future<Void> delay(long ms) {
+    return vertx.timer(ms);
+  }
+
+  /**
+   * Takes numbered steps in lanes, each of which begins its next when its last has ended.
+   *
+   * @param more whether the step with a number is taken
+   * @return the number of steps; fails with the first step that does
+   */
+  public Future<Integer> repeat(int lanes, IntPredicate more, IntFunction<Future<?>> step) {
+    AtomicInteger next = new AtomicInteger();
+    List<Future<Void>> ends = new ArrayList<>();
+    for (int lane = 0; lane < lanes; lane++) {
+      Promise<Void> end = Promise.promise();
+      ends.add(end.future());
+      next(next, more, step, end);
+    }
+    return Future.all(ends).map(all -> next.get());
+  }
+
+  private void next(
+      AtomicInteger next, IntPredicate more, IntFunction<Future<?>> step, Promise<Void> end) {
+    if (more.test(next.get())) {
+      step.apply(next.getAndIncrement()).onComplete(done -> next(next, more, step, end), end::fail);
+    } else {
+      end.complete();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    await(vertx.close());
+  }
+}

@@ -1,0 +1,119 @@
+package io.mooring.bench.load;
+
+import io.mooring.bench.load.HttpCalls.Call;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.json.JsonObject;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The requests of another registry's clients. Each service has {@link #PER_SERVICE} instances. */
+public enum OtherRegistry {
+  EUREKA {
+    @Override
+    public Call register(int port, int number, int ttlSeconds) {
+      String host = hostOf(number);
+      JsonObject instance =
+          JsonObject.of(
+                  "instanceId",
+                  "i" + number,
+                  "app",
+                  serviceOf(number),
+                  "hostName",
+                  host,
+                  "ipAddr",
+                  host)
+              .put("port", JsonObject.of("$", 8080, "@enabled", "true"))
+              .put(
+                  "dataCenterInfo",
+                  JsonObject.of(
+                      "@class",
+                      "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo",
+                      "name",
+                      "MyOwn"))
+              .put("leaseInfo", JsonObject.of("durationInSecs", ttlSeconds))
+              .put("metadata", JsonObject.of("management.port", "8080", "zone", "eu-1"))
+              .put("homePageUrl", "http://" + host + ":8080/")
+              .put("statusPageUrl", "http://" + host + ":8080/actuator/info")
+              .put("healthCheckUrl", "http://" + host + ":8080/actuator/health")
+              .put("vipAddress", serviceOf(number))
+              .put("status", "UP")
+              .put("lastDirtyTimestamp", 1);
+      String path = "/eureka/apps/" + serviceOf(number);
+      return new Call(HttpMethod.POST, port, path, JsonObject.of("instance", instance).encode());
+    }
+
+    @Override
+    public Call heartbeat(int port, int number) {
+      String path = "/eureka/apps/%s/i%d?status=UP&lastDirtyTimestamp=1";
+      return new Call(HttpMethod.PUT, port, path.formatted(serviceOf(number), number), "");
+    }
+
+    @Override
+    public Call list(int port, int number) {
+      return new Call(HttpMethod.GET, port, "/eureka/apps/", "");
+    }
+
+    @Override
+    public int count(Buffer list) {
+      String code = list.getString(0, Math.min(200, list.length()));
+      Matcher up = Pattern.compile("\"UP_([0-9]+)_\"").matcher(code);
+      return up.find() ? Integer.parseInt(up.group(1)) : 0;
+    }
+  },
+
+  CONSUL {
+    @Override
+    public Call register(int port, int number, int ttlSeconds) {
+      JsonObject service =
+          JsonObject.of("ID", "i" + number, "Name", serviceOf(number), "Address", hostOf(number))
+              .put("Port", 8080)
+              .put("Meta", JsonObject.of("secure", "false", "zone", "eu-1"))
+              .put("Check", JsonObject.of("TTL", ttlSeconds + "s", "Status", "passing"));
+      return new Call(HttpMethod.PUT, port, "/v1/agent/service/register", service.encode());
+    }
+
+    @Override
+    public Call heartbeat(int port, int number) {
+      return new Call(HttpMethod.PUT, port, "/v1/agent/check/pass/service:i" + number, "");
+    }
+
+    @Override
+    public Call list(int port, int number) {
+      return new Call(
+          HttpMethod.GET, port, "/v1/health/service/" + serviceOf(number) + "?passing", "");
+    }
+
+    @Override
+    public int count(Buffer list) {
+      return list.toJsonArray().size();
+    }
+  };
+
+  public static final int PER_SERVICE = 25;
+
+  static String serviceOf(int number) {
+    return "service-" + number / PER_SERVICE;
+  }
+
+  /** An address that nobody connects to. */
+  static String hostOf(int number) {
+    return "10.%d.%d.%d".formatted(number >> 16 & 255, number >> 8 & 255, number & 255);
+  }
+
+  /** Returns the name of its load, and of its flag. */
+  public String word() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  public abstract Call register(int port, int number, int ttlSeconds);
+
+  public abstract Call heartbeat(int port, int number);
+
+  /** Returns the request with which a caller finds an instance. */
+  public abstract Call list(int port, int number);
+
+  /** Returns the healthy instances in the reply to {@link #list}. */
+  public abstract int count(Buffer list);
+}

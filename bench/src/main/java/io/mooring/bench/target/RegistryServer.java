@@ -1,0 +1,106 @@
+package io.mooring.bench.target;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.zip.ZipFile;
+
+/** A real server of Eureka or Consul, alone and on loopback, with its own defaults otherwise. */
+public final class RegistryServer implements AutoCloseable {
+
+  private final Process process;
+  private final Path directory;
+  private final String name;
+  private final int port;
+
+  private RegistryServer(String name, int port, Path directory, List<String> command)
+      throws IOException {
+    this.name = name;
+    this.port = port;
+    this.directory = directory;
+    this.process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
+  }
+
+  /** Starts the jar of a Spring Boot application with Eureka's server. */
+  public static RegistryServer eureka(Path jar) throws IOException {
+    String version;
+    try (ZipFile zip = new ZipFile(jar.toFile())) {
+      version =
+          zip.stream()
+              .map(entry -> entry.getName().replaceFirst(".*/eureka-core-([0-9.]+)\\.jar", "$1"))
+              .filter(found -> found.matches("[0-9.]+"))
+              .findAny()
+              .orElseThrow(() -> new IOException(jar + " has no Eureka server"));
+    }
+    int port = freePort();
+    return new RegistryServer(
+        "Eureka " + version,
+        port,
+        Files.createTempDirectory("mooring-bench"),
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-jar",
+            jar.toString(),
+            "--logging.level.root=warn",
+            "--server.address=127.0.0.1",
+            "--server.port=" + port,
+            "--eureka.instance.hostname=localhost",
+            "--eureka.client.service-url.defaultZone=http://localhost:" + port + "/eureka/"));
+  }
+
+  /** Starts the program {@code consul} as a server that is also the agent. */
+  public static RegistryServer consul(Path program) throws IOException {
+    byte[] printed =
+        new ProcessBuilder(program.toString(), "version").start().getInputStream().readAllBytes();
+    int port = freePort();
+    Path directory = Files.createTempDirectory("mooring-bench");
+    String settings =
+        "disable_update_check=true\nlimits{http_max_conns_per_client=1000}\n"
+            + "ports{http=%d,dns=-1,serf_wan=-1,serf_lan=%d,server=%d}";
+    return new RegistryServer(
+        new String(printed, UTF_8).lines().findFirst().orElse("Consul"),
+        port,
+        directory,
+        List.of(
+            program.toString(),
+            "agent",
+            "-server",
+            "-bootstrap",
+            "-bind=127.0.0.1",
+            "-log-level=warn",
+            "-data-dir=" + directory,
+            "-hcl=" + settings.formatted(port, freePort(), freePort())));
+  }
+
+  /** Returns a port on loopback that is free just now. */
+  public static int freePort() throws IOException {
+    return LocalServers.freeDnsAddress().getPort();
+  }
+
+  /** Returns its name with its version. */
+  public String name() {
+    return name;
+  }
+
+  public int port() {
+    return port;
+  }
+
+  public long pid() {
+    return process.pid();
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+    LocalServers.deleteAll(directory);
+  }
+}
