@@ -18,6 +18,7 @@
     <module>discovery</module>
     <module>engine</module>
     <module>embedded-spring-boot-3</module>
+    <module>moving</module>
     <module>testkit-plain</module>
     <module>testkit-spring-boot-3</module>
     <module>testkit-spring-boot-4</module>

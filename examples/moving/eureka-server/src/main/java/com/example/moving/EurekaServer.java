@@ -1,0 +1,15 @@
+package com.example.moving;
+
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.cloud.netflix.eureka.server.EnableEurekaServer;
+
+/** The registry that a team leaves. */
+@SpringBootApplication
+@EnableEurekaServer
+public class EurekaServer {
+
+  public static void main(String[] arguments) {
+    SpringApplication.run(EurekaServer.class, arguments);
+  }
+}
