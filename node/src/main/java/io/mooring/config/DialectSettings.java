@@ -23,6 +23,7 @@ public record DialectSettings(
   static List<DialectSettings> read(Settings settings) {
     List<DialectSettings> all = new ArrayList<>();
     for (DialectFlags dialect : FlagCatalogue.instance().dialects()) {
+      Setting listen = settings.get("listen-" + dialect.name());
       Setting namespace = settings.get(dialect.name() + "-namespace");
       if (!Namespace.isName(namespace.text())) {
         throw namespace.refuse("must be up to 63 small letters, digits and inner hyphens");
@@ -33,9 +34,12 @@ public record DialectSettings(
         if (!setting.text().matches(option.pattern())) {
           throw setting.refuse(option.rule());
         }
+        if (listen.text().isEmpty() && !setting.text().equals(option.defaultValue())) {
+          setting.warn("has no effect without " + listen.flag().name());
+        }
         options.put(option.name(), setting.text());
       }
-      Setting listen = settings.get("listen-" + dialect.name());
+
       if (listen.text().isEmpty()) {
         continue;
       }

@@ -51,7 +51,11 @@ final class AgentReads {
   private static Stream<Entry> entry(Reading reading, InstanceName name, Site site) {
     return Stream.ofNullable(reading.view().instance(name))
         .filter(reading.selection()::has)
-        .map(instance -> Entry.of(new Named(name.service(), instance), site.datacenter(), false));
+        .map(
+            instance -> {
+              Entry entry = Entry.of(new Named(name.service(), instance), site.datacenter(), false);
+              return instance.checks().isEmpty() ? entry.withOnlyMaintenance() : entry;
+            });
   }
 
   private Future<HttpReply> byId(Call call, String field, Function<Entry, List<JsonObject>> shape) {

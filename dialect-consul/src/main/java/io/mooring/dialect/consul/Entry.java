@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An instance of any protocol in Consul's shapes. No field is null.
  *
- * @param checks at least one: Fabio and Traefik notice an instance only through its checks
+ * @param checks an instance without any gets one, since Fabio and Traefik notice it only by that
  */
 record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
 
@@ -213,7 +213,16 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
   }
 
   boolean isInMaintenance() {
-    return checks.get(0).getString("CheckID").startsWith(MAINTENANCE);
+    return checks.stream().anyMatch(Entry::isMaintenance);
+  }
+
+  private static boolean isMaintenance(JsonObject check) {
+    return check.getString("CheckID").startsWith(MAINTENANCE);
+  }
+
+  /** Drops the check that an instance without any has got. */
+  Entry withOnlyMaintenance() {
+    return new Entry(node, service, checks.stream().filter(Entry::isMaintenance).toList());
   }
 
   boolean hasTag(String tag) {

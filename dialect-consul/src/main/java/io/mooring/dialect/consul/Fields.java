@@ -86,7 +86,7 @@ final class Fields {
             ? Long.valueOf(number.longValue())
             : value.equals("") ? Long.valueOf(0) : GoDuration.parse(value.toString());
     if (ns == null || ns < 0) {
-      throw Exchange.invalid(name + " must be a duration such as 10s");
+      throw Exchange.invalid("invalid duration: " + name + " must be a duration such as 10s");
     }
     return ns;
   }

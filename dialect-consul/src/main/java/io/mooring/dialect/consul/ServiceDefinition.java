@@ -83,6 +83,10 @@ record ServiceDefinition(
         || fields.object("Connect").has("SidecarService")) {
       throw Exchange.invalid("Mooring has no service mesh: leave out Kind, Proxy and Connect");
     }
+    if (fields.isSet("SocketPath") || fields.isSet("Ports")) {
+      throw Exchange.invalid(
+          "A service has one Address and one Port here: no SocketPath, no Ports");
+    }
     List<String> tags = fields.texts("Tags");
     JsonObject weights = weights(fields);
     Map<String, String> metadata = fields.map("Meta");

@@ -9,6 +9,7 @@ import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -79,7 +80,10 @@ final class SessionRoutes {
                 Math.min(MAX_DELAY_NS, delayNs < MIN_DELAY_NS ? delayNs * 1_000_000_000 : delayNs))
             .put("Behavior", behavior)
             .put("TTL", ttlNs == 0 ? "" : body.text("TTL"))
-            .put("NodeChecks", JsonArray.of(NODE_CHECK));
+            .put(
+                "NodeChecks",
+                new JsonArray(
+                    body.has("NodeChecks") ? body.texts("NodeChecks") : List.of(NODE_CHECK)));
     // Clients renew at half the TTL, and rely on Consul's double time.
     long leaseSeconds = TimeUnit.NANOSECONDS.toSeconds(2 * ttlNs);
     String namespace = call.namespace().name();

@@ -62,6 +62,7 @@ class ServiceDefinitionTest {
         "'Check':{'TTL':'5s','Status':'up'} | Invalid check status",
         "'Address':'0.0.0.0' | Invalid service address",
         "'Address':'a/b' | Invalid service address",
+        "'SocketPath':'/a' | no SocketPath",
         "'Port':'80' | Port must be a number"
       })
   void whatCannotBeDoneIsRefused(String field, String reason) {

@@ -105,6 +105,8 @@ class ConsulIT {
     assertThat(other.list("catalog/service/pay?filter=x+not+in+ServiceTags"))
         .extracting(it -> it.getString("Address"))
         .containsExactly("10.0.0.2");
+    assertThat(other.get("agent/checks")).isEqualTo("{}");
+    assertThat(other.list("health/checks/pay")).hasSize(2);
     other.put("catalog/deregister", "{'Node':'n'}");
     assertThat(consul.ids("health/service/pay")).containsExactly("a");
   }

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.MooringMember;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonArray;
@@ -15,7 +17,9 @@ import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
@@ -23,6 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Eureka's protocol, by the virtual clock. {@code examples/moving} has the real programs. */
 class EurekaIT {
@@ -247,5 +252,29 @@ class EurekaIT {
             eureka.http().send("PUT apps/pay/a", "", "Origin", "http://other.example").statusCode())
         .isEqualTo(403);
     assertThat(eureka.hash("apps")).isEmpty();
+  }
+
+  @Test
+  void itIsServedOverTlsAndByAnEmbeddedMember(@TempDir Path folder) throws Exception {
+    try (MooringCluster secured =
+        MooringCluster.builder().tls().flag("listen-eureka", "https://127.0.0.1:0").start()) {
+      int port = secured.member(0).eurekaUrl().getPort();
+      assertThat(
+              new JsonClient(port, secured.certificates().sslContext())
+                  .get("/eureka/v2/apps")
+                  .body())
+          .startsWith("<applications>");
+    }
+    try (MooringMember member =
+        MooringMember.builder()
+            .dataDir(folder)
+            .engine("memory")
+            .clientUrls("http://127.0.0.1:0")
+            .peerUrls("http://127.0.0.1:0")
+            .set("listen-eureka", "127.0.0.1:0")
+            .start()) {
+      URI url = URI.create(member.setting("listen-eureka"));
+      assertThat(new JsonClient(url).get("/eureka/apps").body()).startsWith("<applications>");
+    }
   }
 }
