@@ -41,6 +41,9 @@ final class CheckSchedule {
     /** Results in a row: positive if they have passed, and negative if they have failed. */
     int streak;
 
+    /** Failures that have changed nothing. */
+    int repeats;
+
     private long dueNs;
     private boolean spread;
     private boolean removed;

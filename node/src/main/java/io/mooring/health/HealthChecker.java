@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class HealthChecker {
 
+  /** Of the failures of a check that is critical already. */
+  private static final int SECOND_OPINION_EVERY = 3;
+
   /** Probes start together at multiples of this, since a wake-up costs as much as a probe. */
   private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -179,7 +182,12 @@ final class HealthChecker {
                 return Future.succeededFuture();
               }
               boolean news = own.state() != task.check.state() || isRemovalDue(task);
-              return own.isCritical() && news ? confirm(task, probe, own) : record(task, own);
+              // The leader alone may be unable to reach an instance that has recovered.
+              boolean again =
+                  own.isCritical() && !news && ++task.repeats % SECOND_OPINION_EVERY == 0;
+              return own.isCritical() && (news || again)
+                  ? confirm(task, probe, own)
+                  : record(task, own);
             });
   }
 

@@ -49,6 +49,7 @@ public final class ProbePolicy {
   private final HostResolver resolver;
   private final AtomicReference<@Nullable Members> known = new AtomicReference<>();
   private final AtomicLong quietUntilNs = new AtomicLong(System.nanoTime());
+  private final AtomicLong refusalsQuietUntilNs = new AtomicLong(System.nanoTime());
 
   /** The hosts of a membership, and the ports that are closed to probes on each of them. */
   private record Members(MemberTable table, Set<String> hosts, Set<Integer> ports) {}
@@ -95,13 +96,17 @@ public final class ProbePolicy {
   }
 
   private EtcdException refuse(Throwable cause) {
-    warn("a registration is refused: " + cause.getMessage());
+    warn(refusalsQuietUntilNs, "a registration is refused: " + cause.getMessage());
     return new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
         .exception();
   }
 
   /** Logs at most once a minute, since one cause concerns many instances. */
   void warn(String text) {
+    warn(quietUntilNs, text);
+  }
+
+  private static void warn(AtomicLong quietUntilNs, String text) {
     long nowNs = System.nanoTime();
     long untilNs = quietUntilNs.get();
     if (nowNs - untilNs >= 0

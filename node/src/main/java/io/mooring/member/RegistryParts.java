@@ -60,7 +60,7 @@ final class RegistryParts {
             core.config().catalogue().probedNetworks(),
             ListenAddresses.ports(core.config()),
             () -> core.apply().view().members(),
-            HostResolver.SYSTEM);
+            HostResolver.ofSystem()); // so that silent names of instances delay no peer
     this.logins = new PasswordLogins(core.raft(), logins.passwords());
     CheckMeter meter = new CheckMeter();
     RegistryVerticle.Cluster cluster =

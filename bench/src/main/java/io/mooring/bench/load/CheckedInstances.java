@@ -21,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -151,7 +152,9 @@ public final class CheckedInstances implements AutoCloseable {
       for (int gone = 0; gone < count; LockSupport.parkNanos(POLL_NS)) {
         for (String service : List.copyOf(diedNs.keySet())) {
           if (!isInDns(socket, service)) {
-            longestNs = Math.max(longestNs, System.nanoTime() - diedNs.remove(service));
+            longestNs =
+                Math.max(
+                    longestNs, System.nanoTime() - Objects.requireNonNull(diedNs.remove(service)));
             gone++;
           }
         }

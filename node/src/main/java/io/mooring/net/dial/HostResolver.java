@@ -25,8 +25,7 @@ public final class HostResolver {
    * Asks the operating system, which applies {@code nsswitch.conf}, the hosts file and {@code
    * resolv.conf}. The server turns off the cache of the JDK in between.
    */
-  public static final HostResolver SYSTEM =
-      new HostResolver(name -> List.of(InetAddress.getAllByName(name)));
+  public static final HostResolver SYSTEM = ofSystem();
 
   /** Far above the names of a cluster. */
   private static final int MAX_LOOKUPS = 128;
@@ -62,6 +61,11 @@ public final class HostResolver {
             thread.setDaemon(true);
             return thread;
           });
+
+  /** Returns one like {@link #SYSTEM}, with a limit of lookups of its own. */
+  public static HostResolver ofSystem() {
+    return new HostResolver(name -> List.of(InetAddress.getAllByName(name)));
+  }
 
   public HostResolver(Lookup lookup) {
     this.lookup = lookup;

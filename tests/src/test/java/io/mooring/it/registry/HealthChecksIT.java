@@ -228,4 +228,21 @@ class HealthChecksIT {
           .hasMessageContaining("it is a port of a member");
     }
   }
+
+  @Test
+  void anInstanceThatOnlyTheLeaderCannotReachComesUpAgain() {
+    try (MooringCluster cluster = MooringCluster.builder().members(3).healthChecks().start()) {
+      status = () -> 503;
+      register(cluster, probe());
+      cluster.advance(Duration.ZERO);
+      assertThat(statuses(cluster)).containsExactly("DOWN");
+
+      AtomicInteger ofTheLeader = new AtomicInteger(3);
+      status = () -> ofTheLeader.getAndDecrement() > 0 ? 503 : 200;
+      for (int probe = 0; probe < 3; probe++) {
+        cluster.advance(INTERVAL);
+      }
+      assertThat(statuses(cluster)).containsExactly("UP");
+    }
+  }
 }

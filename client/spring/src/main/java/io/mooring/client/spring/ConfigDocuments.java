@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.EnumerablePropertySource;
@@ -21,7 +22,9 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 /** Reads keys that hold many properties, as YAML or in the format of {@link Properties}. */
 final class ConfigDocuments {
 
-  private static final String ON_PROFILE = "spring.config.activate.on-profile";
+  private static final String CONDITION = "spring.config.activate.";
+  private static final String ON_PROFILE = CONDITION + "on-profile";
+  private static final Pattern PART_END = Pattern.compile("(?m)^[#!]---[ \\t]*$");
 
   /** The message names the key and the line. It quotes nothing, since values may be secret. */
   static final class MalformedException extends Exception {
@@ -49,6 +52,11 @@ final class ConfigDocuments {
     try {
       List<Map<String, Object>> parts =
           document.key().toString().endsWith(".properties") ? properties(document) : yaml(document);
+      if (parts.stream()
+          .flatMap(part -> part.keySet().stream())
+          .anyMatch(name -> name.startsWith(CONDITION) && !name.startsWith(ON_PROFILE))) {
+        throw new MalformedException(document, ", since on-profile is the only condition");
+      }
       return parts.stream().filter(part -> isActive(part, profiles)).toList();
     } catch (MarkedYAMLException e) {
       throw new MalformedException(
@@ -60,11 +68,15 @@ final class ConfigDocuments {
   }
 
   private static List<Map<String, Object>> properties(KeyValue document) throws IOException {
-    Properties properties = new Properties();
-    properties.load(new StringReader(document.value().toString().replaceFirst("^\ufeff", "")));
-    Map<String, Object> part = new TreeMap<>();
-    properties.forEach((name, value) -> part.put(name.toString(), value));
-    return List.of(part);
+    List<Map<String, Object>> parts = new ArrayList<>();
+    for (String text : PART_END.split(document.value().toString().replaceFirst("^\ufeff", ""))) {
+      Properties properties = new Properties();
+      properties.load(new StringReader(text));
+      Map<String, Object> part = new TreeMap<>();
+      properties.forEach((name, value) -> part.put(name.toString(), value));
+      parts.add(part);
+    }
+    return parts;
   }
 
   private static List<Map<String, Object>> yaml(KeyValue document) throws IOException {

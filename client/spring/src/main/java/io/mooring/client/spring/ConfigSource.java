@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -157,7 +158,10 @@ final class ConfigSource extends EnumerablePropertySource<List<String>> {
     upper.forEach(
         (name, value) -> {
           byName.put(canonical(name), value);
-          roots.add(listOf(name));
+          Matcher index = INDEX.matcher(name);
+          if (!index.find() || index.group().startsWith("[0]")) { // otherwise a map with numbers
+            roots.add(listOf(name));
+          }
         });
     lower
         .keySet()

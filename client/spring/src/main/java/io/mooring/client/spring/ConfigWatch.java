@@ -17,8 +17,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
 import org.springframework.cloud.context.scope.refresh.RefreshScope;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
@@ -27,7 +29,7 @@ import org.springframework.context.SmartLifecycle;
  * something has changed. All directories are then read in one transaction, so that keys which were
  * written together take effect together.
  */
-final class ConfigWatch implements SmartLifecycle {
+final class ConfigWatch implements SmartLifecycle, ApplicationListener<EnvironmentChangeEvent> {
 
   private static final System.Logger LOG = System.getLogger(ConfigWatch.class.getName());
   private static final int RETRY_S = 2;
@@ -35,6 +37,7 @@ final class ConfigWatch implements SmartLifecycle {
   private final MooringClient client;
   private final ConfigurableApplicationContext context;
   private volatile @Nullable Following following;
+  private volatile @Nullable EnvironmentChangeEvent published;
 
   ConfigWatch(MooringClient client, ConfigurableApplicationContext context) {
     this.client = client;
@@ -60,6 +63,15 @@ final class ConfigWatch implements SmartLifecycle {
   @Override
   public boolean isRunning() {
     return following != null;
+  }
+
+  /** A refresh by the actuator may bring sources that were read before the last change. */
+  @Override
+  public void onApplicationEvent(EnvironmentChangeEvent event) {
+    Following running = following;
+    if (running != null && !event.equals(published)) {
+      running.updateSoon();
+    }
   }
 
   /** Looked up each time, since a refresh by the actuator replaces them. */
@@ -123,8 +135,17 @@ final class ConfigWatch implements SmartLifecycle {
     for (int i = 0; i < sources.size(); i++) {
       sources.get(i).setValues(values.get(i));
     }
-    context.publishEvent(new EnvironmentChangeEvent(context, changed));
+    EnvironmentChangeEvent event = new EnvironmentChangeEvent(context, changed);
+    published = event;
+    context.publishEvent(event);
     context.getBeanProvider(RefreshScope.class).ifAvailable(RefreshScope::refreshAll);
+    // That only destroys the beans. A bad value must fail here, and not in their next call.
+    for (String name : context.getBeanDefinitionNames()) {
+      BeanDefinition bean = context.getBeanFactory().getBeanDefinition(name);
+      if ("refresh".equals(bean.getScope()) && !bean.isLazyInit()) {
+        var unused = context.getBean(name);
+      }
+    }
   }
 
   /**
@@ -154,8 +175,8 @@ final class ConfigWatch implements SmartLifecycle {
       }
     }
 
-    private void updateSoon() {
-      if (due.compareAndSet(false, true)) {
+    synchronized void updateSoon() {
+      if (!thread.isShutdown() && due.compareAndSet(false, true)) {
         thread.execute(this::run);
       }
     }

@@ -54,12 +54,23 @@ final class OwnRegistration implements Registration {
     Optional.ofNullable(given.version()).ifPresent(builder::version);
     String check = given.healthCheck();
     if (check != null) {
-      String base =
-          getScheme() + "://" + getHost() + ":" + (managementPort > 0 ? managementPort : getPort());
+      String base = actuatorUrl(managementPort);
       builder.healthCheck(
           check.startsWith("/") ? base + check : check, given.healthCheckInterval());
     }
     return builder.metadata(metadata).build();
+  }
+
+  /** The registered scheme and port may be those of gRPC, or have TLS that the actuator lacks. */
+  private String actuatorUrl(int managementPort) {
+    boolean ownPort = managementPort > 0 && managementPort != serverPort();
+    if (!ownPort && getScheme().startsWith("http")) {
+      return getScheme() + "://" + getHost() + ":" + getPort();
+    }
+    String usual = schemeOf("server.ssl", "http");
+    return ownPort
+        ? schemeOf("management.server.ssl", usual) + "://" + getHost() + ":" + managementPort
+        : usual + "://" + getHost() + ":" + serverPort();
   }
 
   /** Whether a port is set, or a web server listens; with {@code server.port=-1} none does. */
@@ -109,17 +120,18 @@ final class OwnRegistration implements Registration {
 
   @Override
   public String getScheme() {
-    if (given.scheme() != null) {
-      return given.scheme();
-    }
-    // Boot serves TLS as soon as any of these is set, unless `enabled` says otherwise.
+    return given.scheme() != null ? given.scheme() : schemeOf("server.ssl", "http");
+  }
+
+  /**
+   * Boot serves TLS as soon as any property below a prefix is set, unless `enabled` says otherwise.
+   */
+  private String schemeOf(String prefix, String unset) {
     Binder binder = Binder.get(environment);
-    Bindable<Map<String, Object>> any = Bindable.mapOf(String.class, Object.class);
-    boolean tls =
-        binder
-            .bind("server.ssl.enabled", Boolean.class)
-            .orElseGet(() -> binder.bind("server.ssl", any).isBound());
-    return tls ? "https" : "http";
+    if (!binder.bind(prefix, Bindable.mapOf(String.class, Object.class)).isBound()) {
+      return unset;
+    }
+    return binder.bind(prefix + ".enabled", Boolean.class).orElse(true) ? "https" : "http";
   }
 
   private String url() {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +55,12 @@ class ConfigIT extends StarterFixture {
     Supplier<String> greeting(@Value("${shop.greeting:none}") String text) {
       return () -> text;
     }
+
+    @Bean
+    @RefreshScope
+    IntSupplier size(@Value("${pool.size:1}") int size) {
+      return () -> size;
+    }
   }
 
   private ConfigurableApplicationContext start(String location, String... arguments) {
@@ -76,7 +83,10 @@ class ConfigIT extends StarterFixture {
     put(
         "/config/application/shared.properties",
         "\ufeffa=shared\r\nb=shared\nc=shared\nd=größe\nmy-name=shared");
-    put("/config/application/list.yaml", "hosts: [x, y, z]");
+    put("/config/application/list.yaml", "hosts: [x, y, z]\nerrors: {404: a, 500: b}");
+    put(
+        "/config/shop/parts.properties",
+        "errors[404]=c\n#---\nspring.config.activate.on-profile=us\nerrors[404]=d");
     put("/config/application,eu/a", "shared-eu");
     put("/config/application,eu/b", "shared-eu");
     put(
@@ -99,6 +109,8 @@ class ConfigIT extends StarterFixture {
             Stream.of("a", "b", "c", "d", "my-name", "brokers.first").map(environment::getProperty))
         .containsExactly("shared-eu", "own", "own-eu", "größe", "own", "k1");
     assertThat(Binder.get(environment).bind("hosts", String[].class).get()).containsExactly("w");
+    assertThat(Stream.of("errors[404]", "errors[500]").map(environment::getProperty))
+        .containsExactly("c", "b");
 
     List<Set<String>> events = new CopyOnWriteArrayList<>();
     context.addApplicationListener(
@@ -143,6 +155,11 @@ class ConfigIT extends StarterFixture {
     assertThat(context.getBean(Settings.class).getLimit()).isOne();
     put(DOCUMENT, "shop: {greeting: better, limit: 2}");
     soon().until(() -> greeting(context), "better"::equals);
+
+    refreshes.set(0);
+    put("/config/shop/pool/size", "many");
+    soon().until(() -> refreshes.get() > 1);
+    assertThat(context.getBean("size", IntSupplier.class).getAsInt()).isOne();
 
     put("/config/shop/new.yml", "just a text");
     assertThatThrownBy(() -> start("optional:mooring:"))
