@@ -1,13 +1,18 @@
 package io.mooring.dialect;
 
+import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.client.internal.Namespace;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +26,10 @@ public final class FoldedNames {
   private record Table(
       CatalogueView view, Namespace namespace, SortedMap<String, List<Service>> services) {}
 
+  private record Vanished(PersistentTree<Change> of, Map<ServiceName, Long> revisions) {}
+
   private volatile @Nullable Table newest;
+  private volatile @Nullable Vanished vanished;
 
   public static String fold(String name) {
     return name.toLowerCase(Locale.ROOT);
@@ -47,5 +55,23 @@ public final class FoldedNames {
   /** Returns the services with a name in any case. */
   public List<Service> named(CatalogueView view, Namespace namespace, String name) {
     return in(view, namespace).getOrDefault(fold(name), List.of());
+  }
+
+  /** Returns the revision at which a service with a name in any case last vanished; or 0. */
+  @SuppressWarnings("ReferenceEquality") // trees are immutable
+  public long lastDeparture(CatalogueView view, Namespace namespace, String name) {
+    Vanished known = vanished;
+    if (known == null || known.of != view.vanished()) {
+      known = new Vanished(view.vanished(), new HashMap<>());
+      for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
+        ServiceName service = all.value().service();
+        known.revisions.merge(
+            new ServiceName(service.namespace(), fold(service.name())),
+            all.value().revision(),
+            Math::max);
+      }
+      vanished = known;
+    }
+    return known.revisions.getOrDefault(new ServiceName(namespace, fold(name)), 0L);
   }
 }

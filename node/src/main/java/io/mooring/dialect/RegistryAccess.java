@@ -7,6 +7,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
@@ -21,7 +22,6 @@ import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -53,11 +53,21 @@ public final class RegistryAccess {
       ProbePolicy policy,
       ReaderPool readers) {}
 
-  /** A whole catalogue, and the caller who reads it. Any thread. */
+  /** A state of the catalogue, and the caller who reads it. Any thread. */
   public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
 
     private Reading(CatalogueView view, CatalogueService.Reader reader) {
       this(view, reader, Selection.of(reader::mayRead));
+    }
+
+    /**
+     * Returns this, or throws if instances are left out: no list and no "unknown" is right then.
+     */
+    public Reading whole() {
+      if (view.incomplete()) {
+        throw NOT_WHOLE.exception();
+      }
+      return this;
     }
 
     /** Returns the instances of services that the caller may see. */
@@ -165,6 +175,11 @@ public final class RegistryAccess {
    *     leader; otherwise it has all that this member has applied
    */
   public Future<Reading> read(CallContext context, boolean sure) {
+    return readWhatFits(context, sure).map(Reading::whole);
+  }
+
+  /** Like {@link #read}, for what must go on when the catalogue is beyond its limit. */
+  public Future<Reading> readWhatFits(CallContext context, boolean sure) {
     return service
         .reader(context)
         .compose(
@@ -175,21 +190,21 @@ public final class RegistryAccess {
                       : Future.succeededFuture();
               return applied
                   .compose(done -> member.catalogue.current(loop))
-                  .map(view -> new Reading(whole(view), reader));
+                  .map(view -> new Reading(loaded(view), reader));
             });
   }
 
   /**
    * Reads the newest view, with the permissions that the caller of an earlier reading has now.
    *
-   * @throws EtcdException if its user is gone, or the catalogue is not whole
+   * @throws EtcdException if its user is gone, or the catalogue is not loaded
    */
   public Reading again(CatalogueService.Reader earlier) {
-    return new Reading(whole(view()), service.refresh(earlier));
+    return new Reading(loaded(view()), service.refresh(earlier));
   }
 
-  private static CatalogueView whole(CatalogueView view) {
-    if (!view.loaded() || view.incomplete()) {
+  private static CatalogueView loaded(CatalogueView view) {
+    if (!view.loaded()) {
       throw NOT_WHOLE.exception();
     }
     return view;
@@ -197,7 +212,15 @@ public final class RegistryAccess {
 
   /** As {@link InstanceRegistrar#edit}; it completes when this member's catalogue has the edit. */
   public Future<Boolean> edit(CallContext context, InstanceName name, InstanceRegistrar.Edit edit) {
-    return registrar.edit(context, name, edit).compose(this::published);
+    InstanceRegistrar.Edit withinLimit =
+        stored -> {
+          Draft wanted = edit.apply(stored);
+          if (stored == null && wanted != null && view().incomplete()) {
+            throw NOT_WHOLE.exception();
+          }
+          return wanted;
+        };
+    return registrar.edit(context, name, withinLimit).compose(this::published);
   }
 
   /** Completes with a result when the catalogue has all that this member has applied. */
@@ -234,18 +257,7 @@ public final class RegistryAccess {
 
   /** Does work that may take long on a reader thread, and completes on this loop. */
   public <T> Future<T> offLoop(Supplier<T> work) {
-    Promise<T> result = loop.promise();
-    Runnable task =
-        () -> {
-          try {
-            result.complete(work.get());
-          } catch (RuntimeException e) {
-            result.fail(e);
-          }
-        };
-    return member.readers.offer(task)
-        ? result.future()
-        : Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+    return member.readers.submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
   }
 
   /** Makes any text a name or an id, by percent-encoding what a key's segment cannot hold. */

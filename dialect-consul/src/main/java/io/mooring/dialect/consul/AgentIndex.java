@@ -57,7 +57,7 @@ final class AgentIndex {
 
   /** Reads a node's ids, with all that the cluster has confirmed if {@code sure}. */
   Future<Found> read(CallContext context, Node node, boolean sure) {
-    return registry.read(context, sure).compose(reading -> current(reading.reader(), node));
+    return registry.readWhatFits(context, sure).compose(reading -> current(reading.reader(), node));
   }
 
   /** Like {@link #read}, but asks the leader only if this member does not have what is wanted. */

@@ -38,11 +38,12 @@ final class AgentReads {
         .read(call.context(), AgentIndex.Node.of(call), registry.leaderId() != 0)
         .compose(
             found -> {
+              Reading reading = found.reading().whole();
               List<InstanceName> names = List.copyOf(found.ids().services.values());
               return registry.offLoop(
                   () ->
                       names.stream()
-                          .flatMap(name -> entry(found.reading(), name, call.site()))
+                          .flatMap(name -> entry(reading, name, call.site()))
                           .filter(wanted)
                           .toList());
             });

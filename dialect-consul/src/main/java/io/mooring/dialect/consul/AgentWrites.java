@@ -4,7 +4,6 @@ import io.mooring.api.error.Code;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.dialect.Exchange;
 import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;
@@ -84,14 +83,15 @@ final class AgentWrites {
         .compose(
             found -> {
               InstanceName before = found.ids().services.get(sent.kept().id());
-              InstanceRegistrar.Edit replace = stored -> sent.replace(name, stored, keepChecks);
-              if (before == null || before.equals(name)) {
-                return registry.edit(context, name, replace);
-              }
-              return registry
-                  .admit(context, before, List.of())
-                  .compose(allowed -> registry.edit(context, name, replace))
-                  .compose(done -> change(call, before, (draft, kept) -> null));
+              // First, since a repeated request would no longer find the old one.
+              Future<?> left =
+                  before == null || before.equals(name)
+                      ? Future.succeededFuture()
+                      : change(call, before, (draft, kept) -> null);
+              return left.compose(
+                  done ->
+                      registry.edit(
+                          context, name, stored -> sent.replace(name, stored, keepChecks)));
             });
   }
 
@@ -130,6 +130,7 @@ final class AgentWrites {
             found -> {
               InstanceName name = lookup.in(found.ids());
               if (name == null) {
+                var unused = found.reading().whole();
                 String hint = ". Another address has this id; see --consul-nodes=shared";
                 throw Exchange.error(Code.NOT_FOUND, unknown + (index.anyNodeHas(has) ? hint : ""));
               }

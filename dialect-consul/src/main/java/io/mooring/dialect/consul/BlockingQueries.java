@@ -96,14 +96,16 @@ final class BlockingQueries {
     String key = call.selector() + source.user;
     Topic known = topics.get(key);
     Topic topic = known == null ? new Topic(key, source, first) : known;
-    Waiter waiter = new Waiter(topic, first, index < 0 ? Long.MAX_VALUE : index, waitNs);
+    boolean same = first.reply().hasContentOf(topic.last.reply()); // then one copy serves all
+    Answer kept = same ? new Answer(topic.last.reply(), first.index(), first.revision()) : first;
+    Waiter waiter = new Waiter(topic, kept, index < 0 ? Long.MAX_VALUE : index, waitNs);
     topic.waiters.add(waiter);
+    topic.joined.add(waiter);
     if (known == null) {
       topics.put(key, topic);
       hasTopics = true;
       topic.subscribe();
     } else {
-      topic.joined.add(waiter);
       waiter.offer(topic.last);
     }
     call.exchange().hold(waiter::giveUp);
@@ -153,7 +155,9 @@ final class BlockingQueries {
         return;
       }
       boolean rose = answer.index() > index;
-      if ((rose && topic.source.keys != null) || !answer.reply().hasContentOf(first.reply())) {
+      // A member that lagged behind the client does not know what that has seen.
+      boolean byIndex = topic.source.keys != null || first.revision() < index;
+      if ((rose && byIndex) || !answer.reply().hasContentOf(first.reply())) {
         end(answer, rose ? answer.index() : answer.revision());
       }
     }
@@ -182,13 +186,16 @@ final class BlockingQueries {
     private final Source source;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
 
-    /** Those whose first answer may be newer than the last one. */
+    /** Those that may know a newer state than the last answer. */
     private final Set<Waiter> joined = new HashSet<>();
 
     private Answer last;
     private LocalClient.@Nullable Watch watch;
     private boolean evaluating;
     private boolean changedMeanwhile;
+
+    /** Of the newest event that counts. A stale read may not have it yet. */
+    private long eventRevision;
 
     Topic(String key, Source source, Answer first) {
       this.key = key;
@@ -220,6 +227,7 @@ final class BlockingQueries {
     public void onEvents(long revision, List<Event> events) {
       if (evaluating
           || events.stream().anyMatch(event -> source.matters.test(event.getKv().getKey(), last))) {
+        eventRevision = events.get(events.size() - 1).getKv().getModRevision();
         loop.execute(this::changed);
       }
     }
@@ -248,9 +256,12 @@ final class BlockingQueries {
               && answer.reply().hasContentOf(last.reply());
       last = answer;
       List.copyOf(same ? joined : waiters).forEach(waiter -> waiter.offer(answer));
-      joined.removeIf(waiter -> waiter.first.revision() <= answer.revision());
-      evaluating = changedMeanwhile;
-      if (changedMeanwhile) {
+      joined.removeIf(
+          waiter ->
+              waiter.first.revision() >= waiter.index
+                  && waiter.first.revision() <= answer.revision());
+      evaluating = changedMeanwhile || answer.revision() < eventRevision;
+      if (evaluating) {
         loop.timer(
             PAUSE_FACTOR * tookNs,
             () -> {

@@ -97,7 +97,7 @@ final class CatalogRoutes {
               CatalogueService.Reader reader = reading.reader();
               BlockingQueries.Source source =
                   BlockingQueries.Source.ofCatalogue(
-                      reading.user(), () -> query.apply(registry.again(reader)));
+                      reading.user(), () -> query.apply(registry.again(reader).whole()));
               return query.apply(reading).compose(first -> blocking.reply(call, first, source));
             });
   }
@@ -168,7 +168,10 @@ final class CatalogRoutes {
           List<Service> services = shared.names.named(reading.view(), namespace, name);
           long revision = reading.view().revision();
           // Of a service without instances, all that is known is that it has none now.
-          long index = services.stream().mapToLong(Service::revision).max().orElse(revision);
+          long index =
+              Math.max(
+                  services.stream().mapToLong(Service::revision).max().orElse(revision),
+                  shared.names.lastDeparture(reading.view(), namespace, name));
           Future<byte[]> elements =
               services.isEmpty()
                   ? Future.succeededFuture(new byte[0])

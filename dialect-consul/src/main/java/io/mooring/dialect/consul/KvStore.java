@@ -225,9 +225,26 @@ final class KvStore {
     return commit(context, txn.addSuccess(put(key, write.value, 0)).addSuccess(next.write(key)));
   }
 
+  /** A directory that becomes empty loses its mark, and its parent gets one. */
   private static List<RequestOp> deletion(String key) {
+    String directory = directoryOf(key);
+    TxnRequest.Builder mark =
+        TxnRequest.newBuilder()
+            .addCompare(unchanged(key + '\0', 0).setRangeEnd(Txns.end(directory)))
+            .addSuccess(delete(DELETED + directory, true))
+            .addSuccess(touch(DELETED + parentOf(directory)))
+            .addFailure(touch(DELETED + directory));
+    if (!key.equals(directory)) {
+      mark.addCompare(unchanged(directory, 0).setRangeEnd(utf8(key)));
+    }
     return List.of(
-        delete(key, false), delete(META + key, false), touch(DELETED + directoryOf(key)));
+        delete(key, false),
+        delete(META + key, false),
+        RequestOp.newBuilder().setRequestTxn(mark).build());
+  }
+
+  private static String parentOf(String prefix) {
+    return directoryOf(prefix.substring(0, prefix.length() - 1));
   }
 
   /**
@@ -256,7 +273,7 @@ final class KvStore {
             .addFailure(delete(prefix, true))
             .addFailure(delete(META + prefix, true))
             .addFailure(delete(DELETED + prefix, true))
-            .addFailure(touch(DELETED + directoryOf(prefix.substring(0, prefix.length() - 1))))
+            .addFailure(touch(DELETED + parentOf(prefix)))
             .addFailure(touch(LAST_WRITE));
     return txns.run(context, txn).map(true);
   }

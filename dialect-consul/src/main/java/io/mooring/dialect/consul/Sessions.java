@@ -10,9 +10,11 @@ import static io.mooring.dialect.consul.Txns.touch;
 import static io.mooring.dialect.consul.Txns.utf8;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.dialect.Exchange;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
@@ -45,6 +47,10 @@ final class Sessions {
   private static final String RECORDS = Txns.OWN + "sessions/";
   private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
   private static final long SWEEP_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final int LOCKS_PER_STEP = 32;
+
+  /** Any user may create a session, and one without a TTL never ends by itself. */
+  private static final int MAX_SESSIONS = 10_000;
 
   /** A session with its owner: the user, and the namespace. */
   record Session(JsonObject fields, String user, String namespace) {
@@ -85,7 +91,17 @@ final class Sessions {
         JsonObject.of(
             "fields", session.fields, "user", session.user, "namespace", session.namespace);
     Future<Long> lease =
-        ttlSeconds == 0 ? Future.succeededFuture(0L) : txns.grant(context, ttlSeconds);
+        txns.read(context, true, get(RECORDS, true).setCountOnly(true))
+            .compose(
+                found -> {
+                  if (found.getResponses(0).getResponseRange().getCount() >= MAX_SESSIONS) {
+                    throw Exchange.error(
+                        Code.RESOURCE_EXHAUSTED, "there are " + MAX_SESSIONS + " sessions already");
+                  }
+                  return ttlSeconds == 0
+                      ? Future.succeededFuture(0L)
+                      : txns.grant(context, ttlSeconds);
+                });
     return lease.compose(
         id ->
             txns.run(
@@ -120,35 +136,44 @@ final class Sessions {
 
   /** Ends a session. From the first write on, it can lock nothing more. */
   Future<?> destroy(CallContext context, String id) {
-    String held = KvStore.heldBy(id);
     return txns.run(context, TxnRequest.newBuilder().addSuccess(delete(ALIVE + id, false)))
-        .compose(ended -> txns.read(context, false, get(RECORDS + id), get(held + "/", true)))
-        .compose(
-            found ->
-                abandon(
-                    context,
-                    id,
-                    Session.of(one(found, 0)).fields,
-                    all(found, 1).stream()
-                        .map(key -> key.getKey().substring(held.length()).toStringUtf8())
-                        .toList()))
+        .compose(ended -> unlock(context, id))
         .compose(
             unlocked ->
                 txns.run(
                     context,
                     TxnRequest.newBuilder()
                         .addSuccess(delete(RECORDS + id, false))
-                        .addSuccess(delete(held + "/", true))
                         .addSuccess(touch(LAST_CHANGE))));
+  }
+
+  /** Works in steps, each of which lasts if a later one fails. */
+  private Future<Void> unlock(CallContext context, String id) {
+    String held = KvStore.heldBy(id);
+    return txns.read(
+            context, false, get(RECORDS + id), get(held + "/", true).setLimit(LOCKS_PER_STEP))
+        .compose(
+            found -> {
+              List<String> keys =
+                  all(found, 1).stream()
+                      .map(key -> key.getKey().substring(held.length()).toStringUtf8())
+                      .toList();
+              if (keys.isEmpty()) {
+                return Future.succeededFuture();
+              }
+              TxnRequest.Builder forget = TxnRequest.newBuilder();
+              keys.forEach(key -> forget.addSuccess(delete(held + key, false)));
+              return abandon(context, id, Session.of(one(found, 0)).fields, keys)
+                  .compose(done -> txns.run(context, forget))
+                  .compose(done -> unlock(context, id));
+            });
   }
 
   private Future<?> abandon(CallContext context, String id, JsonObject fields, List<String> keys) {
     boolean deleting = Kept.text(fields, "Behavior").equals("delete");
     long delaySeconds = TimeUnit.NANOSECONDS.toSeconds(fields.getLong("LockDelay", 0L));
     Future<Long> delay =
-        delaySeconds == 0 || keys.isEmpty()
-            ? Future.succeededFuture(0L)
-            : txns.grant(context, delaySeconds);
+        delaySeconds == 0 ? Future.succeededFuture(0L) : txns.grant(context, delaySeconds);
     return delay.compose(
         lease ->
             Future.all(
@@ -193,7 +218,8 @@ final class Sessions {
   private void destroyNext(Iterator<String> ids, Promise<Void> done) {
     if (ids.hasNext()) {
       destroy(registry.registrar().asRoot(), ids.next())
-          .onComplete(one -> destroyNext(ids, done), done::fail);
+          .onFailure(cause -> LOG.debug("a session is not destroyed yet", cause))
+          .onComplete(one -> registry.loop().execute(() -> destroyNext(ids, done)));
     } else {
       done.complete();
     }

@@ -60,7 +60,13 @@ final class Instances {
                   ? sent.override()
                   : old.override();
           long sinceMs = old == null ? nowMs : old.sinceMs();
-          return new Kept(sent.fields(), sent.status(), override, dirtyMs, sinceMs, fromPeer)
+          // A peer's document has the status with its override applied.
+          boolean overridden =
+              fromPeer
+                  && sent.status() == InstanceStatus.OUT_OF_SERVICE
+                  && sent.override() == sent.status();
+          InstanceStatus own = overridden ? InstanceStatus.UP : sent.status();
+          return new Kept(sent.fields(), own, override, dirtyMs, sinceMs, fromPeer)
               .into(Draft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
               .ownLease(sent.ttlSeconds());
         };

@@ -57,7 +57,7 @@ final class Peer {
   private static final int TIMEOUT_MS = 10_000;
   private static final int BATCH_ITEMS = 250;
 
-  /** Changes that wait for a server that is away; beyond that, heartbeats and expiry repair it. */
+  /** Changes that wait for a server that is away; beyond that, the next round repairs it. */
   private static final int MAX_CHANGES = 10_000;
 
   /**
@@ -103,6 +103,7 @@ final class Peer {
   private final Namespace namespace;
   private final Address address;
   private final HttpClient http;
+  private final HostResolver resolver = HostResolver.ofSystem();
   private final Map<InstanceName, Item> changes = new LinkedHashMap<>();
 
   /** The instances that the round of heartbeats has not reached yet. */
@@ -111,6 +112,11 @@ final class Peer {
   private volatile boolean leading;
   private long nextChange;
   private long nextRoundMs;
+
+  /** Whether a change may not have been sent. A heartbeat would not show a new status. */
+  private boolean missed;
+
+  private Action roundAction = Action.HEARTBEAT;
   private boolean sending;
   private boolean failing;
 
@@ -151,10 +157,13 @@ final class Peer {
       round.clear();
       nextChange = view.history().end();
       nextRoundMs = 0;
+      missed = true;
       leading = leads;
     }
     if (leading && round.isEmpty() && registry.unixMs() >= nextRoundMs) {
       nextRoundMs = registry.unixMs() + HEARTBEAT_MS;
+      roundAction = missed ? Action.REGISTER : Action.HEARTBEAT;
+      missed = false;
       for (TreeCursor<Service> services = view.servicesIn(namespace); services.next(); ) {
         ServiceName service = services.value().fullName();
         for (TreeCursor<Instance> all = services.value().instances().cursor(); all.next(); ) {
@@ -169,6 +178,7 @@ final class Peer {
 
   private void collect() {
     History history = registry.view().history();
+    missed |= nextChange < history.start();
     for (nextChange = Math.max(nextChange, history.start());
         leading && nextChange < history.end();
         nextChange++) {
@@ -183,6 +193,8 @@ final class Peer {
         // Also for an expiry, which Eureka would count as a loss for its self-preservation.
         Action action = change.after() == null ? Action.CANCEL : Action.REGISTER;
         changes.put(named.name(), new Item(action, named));
+      } else {
+        missed = true;
       }
     }
   }
@@ -212,7 +224,7 @@ final class Peer {
     while (!round.isEmpty() && batch.size() < BATCH_ITEMS) {
       Named named = current(round.remove());
       if (named != null) {
-        batch.add(new Item(Action.HEARTBEAT, named));
+        batch.add(new Item(roundAction, named));
       }
     }
     if (!batch.isEmpty()) {
@@ -237,7 +249,7 @@ final class Peer {
     }
     Endpoint server = Check.present(Endpoint.parse(address.url), "a URL without a host");
     // Vert.x would look the name up on the event loop.
-    return HostResolver.SYSTEM
+    return resolver
         .resolve(registry.loop().context(), server.host())
         .map(found -> new InetSocketAddress(found.get(failures % found.size()), server.port()))
         .map(SocketAddress::inetSocketAddress)

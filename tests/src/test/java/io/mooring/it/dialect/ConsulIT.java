@@ -4,6 +4,7 @@ import static io.mooring.it.dialect.ConsulClient.indexOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonObject;
@@ -142,7 +143,7 @@ class ConsulIT {
     assertThat(consul.get("kv/config/app/?keys&separator=/"))
         .isEqualTo("[\"config/app/a\",\"config/app/deep/\"]");
 
-    var waiting = consul.block(app);
+    var waiting = consul.block(app + "&stale");
     var unused = consul.block("kv/config/none/?recurse");
     long before = consul.index(app);
     other.put("kv/config/other/c", "1");
@@ -263,6 +264,50 @@ class ConsulIT {
       assertThat(anybody.as("app:wrong").send("GET kv/app/a", "").body())
           .isEqualTo("ACL not found");
       assertThat(anybody.get("status/leader")).contains("127.0.0.1:");
+    }
+  }
+
+  @Test
+  void aDepartureRaisesTheIndexOfNamesThatDifferInCase() {
+    consul.put(REGISTER, "{'Name':'pay','ID':'a'}");
+    consul.put(REGISTER, "{'Name':'Pay','ID':'b'}");
+    long both = consul.index("health/service/pay");
+    consul.put("agent/service/deregister/b", "");
+    assertThat(consul.index("health/service/pay")).isGreaterThan(both);
+  }
+
+  @Test
+  void anEndedSessionLeavesNoKeyBehindForEachOfItsLocks() {
+    String id = session("{'Behavior':'delete','LockDelay':0}");
+    IntStream.range(0, 40).forEach(job -> consul.put("kv/jobs/" + job + "/lock?acquire=" + id, ""));
+    consul.put("session/destroy/" + id, "");
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      assertThat(client.blocking().execute(Get.prefix("/")).keyValues())
+          .extracting(key -> key.key().toString())
+          .containsExactly(
+              "/mooring/consul/deleted/consul/kv/jobs/",
+              "/mooring/consul/last-session",
+              "/mooring/consul/last-write");
+    }
+  }
+
+  @Test
+  void aFullCatalogueRefusesListsAndNewcomersButNoHeartbeat() {
+    try (MooringCluster small =
+        MooringCluster.builder().consul().flag("catalogue-max-bytes", "65536").start()) {
+      ConsulClient client = ConsulClient.of(small.member(0));
+      client.put(REGISTER, PAY);
+      String large = "{'Name':'s%d','Meta':{'a':'" + "x".repeat(9_000) + "'}}";
+      assertThat(
+              IntStream.range(0, 20)
+                  .map(i -> client.send("PUT " + REGISTER, large.formatted(i)).statusCode()))
+          .startsWith(200)
+          .endsWith(500);
+
+      assertThat(client.code("GET health/service/pay")).isEqualTo(500);
+      assertThat(client.code("PUT agent/check/pass/unknown")).isEqualTo(500);
+      client.put("agent/check/pass/service:a/1", "");
+      client.put("agent/service/deregister/s0", "");
     }
   }
 }

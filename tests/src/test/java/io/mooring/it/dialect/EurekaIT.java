@@ -190,6 +190,14 @@ class EurekaIT {
     assertThat(eureka.code("PUT apps/PAY/a")).isEqualTo(200);
     assertThat(replicate(item("Cancel", "a", 0), item("Cancel", "b", 0))).containsExactly(200, 200);
     assertThat(eureka.each("apps", "status")).containsExactly("a UP");
+
+    JsonObject overridden = item("Register", "c", 100);
+    overridden
+        .getJsonObject("instanceInfo")
+        .put("status", "OUT_OF_SERVICE")
+        .put("overriddenStatus", "OUT_OF_SERVICE");
+    replicate(overridden, item("DeleteStatusOverride", "c", 100));
+    assertThat(eureka.each("apps", "status")).containsExactly("a UP", "c UP");
   }
 
   @Test
