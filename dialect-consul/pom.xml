@@ -13,6 +13,11 @@
   <artifactId>mooring-dialect-consul</artifactId>
   <name>Mooring dialect: Consul</name>
 
+  <properties>
+    <!-- It has no supported package. -->
+    <japicmp.skip>true</japicmp.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>

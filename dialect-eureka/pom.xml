@@ -13,6 +13,11 @@
   <artifactId>mooring-dialect-eureka</artifactId>
   <name>Mooring dialect: Eureka</name>
 
+  <properties>
+    <!-- It has no supported package. -->
+    <japicmp.skip>true</japicmp.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
