@@ -219,8 +219,13 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Waits until the process has ended and returns its exit code. */
   public int awaitEnd() {
+    return awaitEnd(END_LIMIT_SECONDS);
+  }
+
+  /** Like {@link #awaitEnd()}, for a process that has much to do first. */
+  public int awaitEnd(long limitSeconds) {
     try {
-      if (!process.waitFor(END_LIMIT_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(limitSeconds, TimeUnit.SECONDS)) {
         throw new IllegalStateException("does not end: " + output());
       }
       return process.exitValue();

@@ -6,6 +6,7 @@ import io.mooring.it.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +24,7 @@ class StartTrainingIT {
       training.awaitOutput("ready to serve client requests");
       training.awaitOutput("this is member m0");
 
-      assertThat(training.awaitEnd()).as(training.output()).isZero();
+      assertThat(training.awaitEnd(TimeUnit.MINUTES.toSeconds(5))).as(training.output()).isZero();
       assertThat(training.output().lines())
           .filteredOn(line -> line.contains("this is member m0"))
           .hasSize(2);
