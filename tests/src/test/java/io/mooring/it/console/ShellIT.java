@@ -55,7 +55,9 @@ class ShellIT {
   void linksTheKeyboardAndTheThemeWork(Browser browser, ConsoleCluster cluster) {
     browser.open(cluster.url(0), "nowhere");
     browser.awaitText("h1", "No such page");
-    browser.keys(Keys.TAB, Keys.TAB, Keys.TAB, Keys.ENTER); // past the skip button and the logo
+    browser.find(".namespaces select");
+    // Past the skip button, the logo and the namespace.
+    browser.keys(Keys.TAB, Keys.TAB, Keys.TAB, Keys.TAB, Keys.ENTER);
     browser.awaitText("h1", "Overview");
     assertThat(browser.script("return document.activeElement.tagName")).isEqualTo("MAIN");
     browser.script("history.back()");
