@@ -57,10 +57,8 @@ public abstract class WebApi {
   private final Loop loop;
   private final AccessControl access;
   private final WireError otherSite;
-  private final int maxBodyBytes;
-  private final WireError tooLarge;
+  private final RequestBodies bodies;
   private final Map<String, Route> routes = new TreeMap<>();
-  private int arrivingBytes;
 
   /**
    * Creates an API without routes.
@@ -73,8 +71,7 @@ public abstract class WebApi {
     this.loop = loop;
     this.access = access;
     this.otherSite = error(Code.PERMISSION_DENIED, "other sites may not call the " + name);
-    this.maxBodyBytes = maxBodyBytes;
-    this.tooLarge = tooLarge;
+    this.bodies = new RequestBodies(maxBodyBytes, tooLarge, MAX_ARRIVING_BYTES);
   }
 
   /** Returns an error that etcd does not have. */
@@ -181,38 +178,12 @@ public abstract class WebApi {
   }
 
   private Future<Buffer> body(HttpServerRequest request) {
-    Buffer body = Buffer.buffer();
     if (!request.method().equals(HttpMethod.POST)) {
-      return Future.succeededFuture(body);
+      return Future.succeededFuture(Buffer.buffer());
     }
-    Promise<Buffer> read = Promise.promise();
-    Runnable incomplete = () -> read.tryFail(Arguments.invalid("the request is incomplete"));
-    Loop.Timer stalled = loop.timer(TIMEOUT_NS, incomplete);
-    if ("100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
-      request.response().writeContinue();
-    }
-    request
-        .handler(
-            part -> {
-              if (body.length() + part.length() > maxBodyBytes) {
-                read.tryFail(tooLarge.exception());
-              } else if (arrivingBytes + part.length() > MAX_ARRIVING_BYTES) {
-                read.tryFail(EtcdError.TOO_MANY_REQUESTS.exception());
-              } else {
-                arrivingBytes += part.length();
-                body.appendBuffer(part);
-              }
-            })
-        .endHandler(end -> read.tryComplete(body))
-        .exceptionHandler(lost -> incomplete.run())
-        .resume();
-    return read.future()
-        .andThen(
-            ended -> {
-              request.handler(null);
-              stalled.cancel();
-              arrivingBytes -= body.length();
-            });
+    Promise<Void> timeout = Promise.promise();
+    Loop.Timer stalled = loop.timer(TIMEOUT_NS, timeout::complete);
+    return bodies.read(request, timeout.future()).andThen(ended -> stalled.cancel());
   }
 
   /** Responds with an error, unless the response has begun. */
