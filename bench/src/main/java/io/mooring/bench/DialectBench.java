@@ -1,9 +1,11 @@
 package io.mooring.bench;
 
 import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Http1Connections;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.HttpCalls.Reply;
+import io.mooring.bench.load.Load;
 import io.mooring.bench.load.OtherRegistry;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
@@ -19,10 +21,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,10 @@ final class DialectBench implements Workload {
   private static final int WAITING_QUERIES = 10_000;
   private static final int READY_ATTEMPTS = 600;
   private static final int POLL_MS = 200;
+  private static final int WAKE_WARM_UPS = 2;
+
+  /** The time in which the server takes in the blocking queries. */
+  private static final int SETTLE_MS = 2_000;
 
   private record Server(String name, int port, List<Long> processes) {}
 
@@ -43,6 +48,7 @@ final class DialectBench implements Workload {
   private final Connector connector;
   private final Progress progress;
   private final int instances;
+  private final WarmUp warmUp;
   private List<Report.TargetFacts> peers = List.of();
   private final Metric heartbeats =
       new Metric("Heartbeats", "from 64 connections", Unit.PER_SECOND, true);
@@ -63,6 +69,7 @@ final class DialectBench implements Workload {
     this.connector = connector;
     this.progress = progress;
     this.instances = options.instances(INSTANCES);
+    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
   }
 
   /** Returns about how long one target takes with a peer, beside its start. */
@@ -108,9 +115,9 @@ final class DialectBench implements Workload {
             .filter(it -> !it.targets().isEmpty())
             .toList(),
         List.of(),
-        Map.of(),
-        0,
-        List.of());
+        warmUp.curves(),
+        WarmUp.STEP_MS,
+        warmUp.warnings());
   }
 
   @Override
@@ -132,17 +139,17 @@ final class DialectBench implements Workload {
     for (Server server : servers) {
       progress.step(protocol.word() + ": the instances register, " + server.name);
       fill(calls, server.port);
-      rate(calls, options.warmUpSeconds(), number -> protocol.heartbeat(server.port, number));
-      rate(calls, options.warmUpSeconds(), number -> protocol.list(server.port, number));
+      warmUp(server, "heartbeats", i -> protocol.heartbeat(server.port, i));
+      warmUp(server, "lists", i -> protocol.list(server.port, i));
     }
     for (int round = 0; round < options.rounds(); round++) {
       for (Server server : servers) {
         progress.step(
             "%s: %d of %d, %s"
                 .formatted(protocol.word(), round + 1, options.rounds(), server.name));
-        int seconds = options.seconds();
-        heartbeats.add(server.name, rate(calls, seconds, i -> protocol.heartbeat(server.port, i)));
-        lists.add(server.name, rate(calls, seconds, i -> protocol.list(server.port, i)));
+        Load.Progress timed = (elapsed, replies) -> elapsed >= options.seconds();
+        heartbeats.add(server.name, rate(server, i -> protocol.heartbeat(server.port, i), timed));
+        lists.add(server.name, rate(server, i -> protocol.list(server.port, i), timed));
         memory.add(server.name, ProcessUsage.of(server.processes).privateKib() * 1024.0);
       }
       Collections.rotate(servers, 1);
@@ -186,52 +193,68 @@ final class DialectBench implements Workload {
     throw new IOException(call.path() + " does not give the expected answer");
   }
 
-  private double rate(HttpCalls calls, int seconds, IntFunction<Call> call) throws IOException {
-    long startNs = System.nanoTime();
-    long ns = TimeUnit.SECONDS.toNanos(seconds);
-    int count =
-        calls.run(
-            () ->
-                calls.repeat(
-                    LANES,
-                    i -> System.nanoTime() - startNs < ns,
-                    i -> calls.expect(call.apply(i % instances), false)));
-    return count * 1e9 / (System.nanoTime() - startNs);
+  private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {
+    warmUp.run(
+        server.name + " (" + what + ")",
+        () -> ProcessUsage.compilerMs(server.processes),
+        trend ->
+            rate(
+                server,
+                call,
+                (elapsed, replies) ->
+                    trend.mayStop(elapsed, replies) || elapsed >= options.warmUpSeconds()));
   }
 
-  /** Queries wait for a service that has one instance. The first two rounds are a warm-up. */
+  /** Sends the requests of all instances in turn, and returns the replies a second. */
+  private double rate(Server server, IntFunction<Call> call, Load.Progress until)
+      throws IOException {
+    List<byte[]> requests =
+        IntStream.range(0, instances)
+            .mapToObj(call)
+            .map(it -> Http1Connections.request(it.method().name(), it.path()))
+            .toList();
+    try (Http1Connections connections = new Http1Connections(server.port)) {
+      long startNs = System.nanoTime();
+      long replies = 0;
+      double seconds;
+      do {
+        while (connections.waiting() < LANES) {
+          connections.send(requests.get((int) ((replies + connections.waiting()) % instances)));
+        }
+        replies += connections.receive();
+        seconds = (System.nanoTime() - startNs) / 1e9;
+      } while (!until.mayStop(seconds, replies));
+      return replies / seconds;
+    }
+  }
+
+  /** Queries wait for a service that has one instance. The first rounds are a warm-up. */
   private void wake(HttpCalls calls, Server server) throws IOException {
     int queries = options.watchers(WAITING_QUERIES);
     int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
     Call list = protocol.list(server.port, number);
-    try (HttpCalls waiting = new HttpCalls(queries)) {
+    try (Http1Connections connections = new Http1Connections(server.port)) {
       calls.run(() -> calls.expect(protocol.register(server.port, number, TTL_SECONDS), true));
-      for (int round = -2; round < options.rounds(); round++) {
+      for (int round = -WAKE_WARM_UPS; round < options.rounds(); round++) {
         progress.step("consul: %,d blocking queries, %s".formatted(queries, server.name));
         String index = calls.run(() -> calls.expect(list, true)).index();
-        Call query = new Call(list.method(), list.port(), list.path() + "&index=" + index, "");
-        List<Future<Reply>> replies = new ArrayList<>();
-        waiting.run(
-            () ->
-                waiting.repeat(
-                    LANES,
-                    i -> i < queries,
-                    i -> {
-                      replies.add(waiting.expect(query, false));
-                      return waiting.delay(POLL_MS / 10);
-                    }));
-        calls.run(() -> calls.delay(10L * POLL_MS));
-        if (replies.stream().anyMatch(Future::isComplete)) {
-          throw new IOException("a blocking query has ended before the change; see ulimit -n");
+        byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index);
+        for (int i = 0; i < queries; i++) {
+          connections.send(query);
         }
-        Future<Long> endNs = Future.all(replies).map(all -> System.nanoTime());
-        Call change = protocol.register(server.port, number, TTL_SECONDS + round + 3);
+        if (connections.receive(SETTLE_MS) > 0) {
+          throw new IOException("a blocking query has ended before the change");
+        }
+        Call change = protocol.register(server.port, number, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
-        calls.run(() -> calls.expect(change, true));
-        long tookNs = HttpCalls.await(endNs) - startNs;
-        if (round >= 0) {
-          toQueries.add(server.name, tookNs / 1e3);
+        Future<Reply> changed = calls.start(() -> calls.expect(change, true));
+        while (connections.waiting() > 0) {
+          connections.receive();
         }
+        if (round >= 0) {
+          toQueries.add(server.name, (System.nanoTime() - startNs) / 1e3);
+        }
+        HttpCalls.await(changed);
       }
     }
   }

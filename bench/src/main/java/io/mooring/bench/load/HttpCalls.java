@@ -50,7 +50,13 @@ public final class HttpCalls implements AutoCloseable {
 
   /** Opens at most so many connections to each port. */
   public HttpCalls(int connections) {
-    http = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(connections));
+    // A broken connection fails its request; without a handler Vert.x would also log it.
+    http =
+        vertx
+            .httpClientBuilder()
+            .with(new PoolOptions().setHttp1MaxSize(connections))
+            .withConnectHandler(connection -> connection.exceptionHandler(broken -> {}))
+            .build();
   }
 
   /** Sends a request to a port on loopback. A body that is not kept may come compressed. */

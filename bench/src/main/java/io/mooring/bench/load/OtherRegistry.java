@@ -97,7 +97,7 @@ public enum OtherRegistry {
     return "service-" + number / PER_SERVICE;
   }
 
-  /** An address that nobody connects to. */
+  /** An address that is only stored and listed. */
   static String hostOf(int number) {
     return "10.%d.%d.%d".formatted(number >> 16 & 255, number >> 8 & 255, number & 255);
   }

@@ -1,0 +1,123 @@
+package io.mooring.bench.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Timed requests to a port on loopback, one at a time on each connection. Only the status of a
+ * reply is checked: a full client needs as much CPU time for a heartbeat as the server. For one
+ * thread.
+ */
+public final class Http1Connections implements AutoCloseable {
+
+  private static final long PATIENCE_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final int POLL_MS = 100;
+
+  private final InetSocketAddress server;
+  private final Selector selector = Selector.open();
+  private final ByteBuffer received = ByteBuffer.allocateDirect(256 << 10);
+  private final Deque<SocketChannel> idle = new ArrayDeque<>();
+  private int waiting;
+
+  public Http1Connections(int port) throws IOException {
+    this.server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+  }
+
+  /** Encodes a request without a body, which accepts JSON and gzip. */
+  public static byte[] request(String method, String path) {
+    return (method
+            + " "
+            + path
+            + " HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: application/json\r\n"
+            + "Accept-Encoding: gzip\r\nContent-Length: 0\r\n\r\n")
+        .getBytes(UTF_8);
+  }
+
+  /** Sends a request on an idle connection, or else on a new one. */
+  public void send(byte[] request) throws IOException {
+    SocketChannel channel = idle.isEmpty() ? connect() : idle.remove();
+    if (channel.write(ByteBuffer.wrap(request)) < request.length) {
+      throw new IOException("the server does not read its requests");
+    }
+    waiting++;
+  }
+
+  private SocketChannel connect() throws IOException {
+    SocketChannel channel = SocketChannel.open(server);
+    channel
+        .setOption(StandardSocketOptions.TCP_NODELAY, true)
+        .configureBlocking(false)
+        .register(selector, SelectionKey.OP_READ, new Http1Replies());
+    return channel;
+  }
+
+  /** Returns the number of requests without a reply. */
+  public int waiting() {
+    return waiting;
+  }
+
+  /** Waits for at least one reply, and returns how many have come. */
+  public int receive() throws IOException {
+    long startNs = System.nanoTime();
+    while (System.nanoTime() - startNs < PATIENCE_NS) {
+      int replies = receive(POLL_MS);
+      if (replies > 0) {
+        return replies;
+      }
+    }
+    throw new IOException("the server does not answer");
+  }
+
+  /**
+   * Waits up to a time for bytes, and returns how many replies they end.
+   *
+   * @throws IOException also for a status that is not one of success
+   */
+  public int receive(long timeoutMs) throws IOException {
+    int before = waiting;
+    selector.select(timeoutMs);
+    for (SelectionKey key : selector.selectedKeys()) {
+      read((SocketChannel) key.channel(), (Http1Replies) key.attachment());
+    }
+    selector.selectedKeys().clear();
+    return before - waiting;
+  }
+
+  private void read(SocketChannel channel, Http1Replies replies) throws IOException {
+    if (channel.read(received.clear()) < 0) {
+      channel.close();
+      if (!idle.remove(channel)) {
+        throw new IOException("the server has closed a connection; see ulimit -n");
+      }
+    } else if (replies.read(received.flip())) {
+      if (replies.status() / 100 != 2) {
+        throw new IOException("a timed request has got HTTP " + replies.status());
+      }
+      waiting--;
+      if (replies.closing()) {
+        channel.close();
+      } else {
+        idle.add(channel);
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (SelectionKey key : selector.keys()) {
+      key.channel().close();
+    }
+    selector.close();
+  }
+}
