@@ -40,8 +40,9 @@ public final class Limits {
   public static final int STREAMS_HEAP_PART = 4;
 
   /**
-   * Headers of a request, uncompressed. Larger ones get status 431. An HTTP/2 connection ends when
-   * the headers are a quarter larger than this, because they may have no end.
+   * Headers of a request, uncompressed, and its first line. Larger ones get status 431 or 414. An
+   * HTTP/2 connection ends when the headers are a quarter larger than this, because they may have
+   * no end.
    */
   public static final int HEADERS_BYTES = 16 << 10;
 

@@ -146,7 +146,7 @@ public final class Draft {
     return this;
   }
 
-  /** Sets the status that it has while its checks pass and nobody drains it. */
+  /** Sets the status that it has while its checks pass and it is not drained. */
   public Draft status(Status status) {
     serving = status == Status.UP;
     json.remove(STATUS);

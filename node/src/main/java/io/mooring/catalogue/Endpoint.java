@@ -34,6 +34,14 @@ public record Endpoint(String scheme, String host, int port) {
     return port > 65_535 ? null : new Endpoint(scheme, host, port);
   }
 
+  /** Returns a URL; null unless the host is a name or an IP address, with or without brackets. */
+  public static @Nullable String url(String scheme, String host, int port) {
+    String bare = host.replaceAll("^\\[|]$", "");
+    String url = scheme + "://" + new Endpoint("", bare, 0).address() + ":" + port;
+    Endpoint parsed = parse(url);
+    return parsed != null && parsed.host.equals(bare) ? url : null;
+  }
+
   private static int defaultPort(String scheme) {
     return switch (scheme) {
       case "http" -> 80;

@@ -259,7 +259,7 @@ public final class Instance {
 
   /** Estimates the heap that it takes in the catalogue. */
   public int sizeBytes() {
-    int bytes = FIXED_BYTES + key.length + details.length + origin.json().length;
+    int bytes = FIXED_BYTES + key.length + details.length + origin.sizeBytes();
     for (HealthCheck check : checks) {
       bytes += check.sizeBytes();
     }

@@ -1,6 +1,5 @@
 package io.mooring.catalogue;
 
-import java.util.Arrays;
 import java.util.List;
 
 /** Counts instances by status and by framework. That of a {@link Service} never changes. */
@@ -32,7 +31,11 @@ public final class Tally {
 
   /** Returns the number of all instances. */
   public int total() {
-    return Arrays.stream(byStatus).sum();
+    int total = 0;
+    for (int count : byStatus) {
+      total += count;
+    }
+    return total;
   }
 
   /** Returns the number of instances with a status. */

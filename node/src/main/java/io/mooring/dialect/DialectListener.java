@@ -7,8 +7,12 @@ import io.mooring.api.error.WireError;
 import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.StatusMapper;
+import io.mooring.net.vertx.VertxAdapters;
+import io.mooring.net.web.RequestBodies;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.PasswordLogins;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
@@ -18,7 +22,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
-import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +48,8 @@ public final class DialectListener implements Handler<RoutingContext> {
   private final Dialect.Handler handler;
   private final PasswordLogins logins;
   private final DialectMeter meter;
-  private int arrivingBytes;
+  private final RequestBodies bodies =
+      new RequestBodies(Limits.DIALECT_BODY_BYTES, TOO_LARGE, MAX_ARRIVING_BYTES);
   private long quietUntilNs;
 
   public DialectListener(
@@ -71,12 +75,15 @@ public final class DialectListener implements Handler<RoutingContext> {
     Loop.Timer deadline =
         loop.timer(
             handler.timeoutNs(), () -> reply.tryFail(EtcdError.DEADLINE_EXCEEDED.exception()));
-    request.pause(); // no body takes memory before its password is checked
+    boolean hasBody = !RequestBodies.isAbsent(request);
+    if (hasBody) {
+      request.pause(); // no body takes memory before its password is checked
+    }
     Future.succeededFuture(request)
         .compose(any -> logins.check(loop, deadlineNs, handler.login(request)))
         .compose(
             credentials ->
-                body(request, reply.future())
+                body(request, hasBody, reply.future())
                     .compose(
                         body -> {
                           CallContext context =
@@ -94,7 +101,7 @@ public final class DialectListener implements Handler<RoutingContext> {
         .onSuccess(
             done -> {
               deadline.cancel();
-              if (!request.isEnded()) {
+              if (hasBody && !request.isEnded()) {
                 request.handler(null).resume();
               }
               send(request.response(), done);
@@ -119,38 +126,11 @@ public final class DialectListener implements Handler<RoutingContext> {
     return reply;
   }
 
-  private Future<Buffer> body(HttpServerRequest request, Future<?> replied) {
-    Buffer body = Buffer.buffer(0);
+  private Future<Buffer> body(HttpServerRequest request, boolean hasBody, Future<?> replied) {
     if (replied.isComplete()) {
       return Future.failedFuture(EtcdError.DEADLINE_EXCEEDED.exception());
     }
-    Promise<Buffer> read = Promise.promise();
-    Runnable incomplete =
-        () -> {
-          if (!read.future().isComplete()) {
-            read.fail(Exchange.invalid("the request is incomplete"));
-          }
-        };
-    if ("100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
-      request.response().writeContinue();
-    }
-    request
-        .handler(
-            part -> {
-              if (body.length() + part.length() > Limits.DIALECT_BODY_BYTES) {
-                read.tryFail(TOO_LARGE.exception());
-              } else if (arrivingBytes + part.length() > MAX_ARRIVING_BYTES) {
-                read.tryFail(EtcdError.TOO_MANY_REQUESTS.exception());
-              } else if (!read.future().isComplete()) {
-                arrivingBytes += part.length();
-                body.appendBuffer(part);
-              }
-            })
-        .endHandler(end -> read.tryComplete(body))
-        .exceptionHandler(lost -> incomplete.run())
-        .resume();
-    replied.onComplete(early -> incomplete.run());
-    return read.future().andThen(ended -> arrivingBytes -= body.length());
+    return hasBody ? bodies.read(request, replied) : Future.succeededFuture(Buffer.buffer(0));
   }
 
   private void send(HttpServerResponse response, HttpReply reply) {
@@ -158,59 +138,25 @@ public final class DialectListener implements Handler<RoutingContext> {
     if (response.closed()) {
       return;
     }
-    long length = 0;
-    for (byte[] part : reply.body()) {
-      length += part.length;
-    }
+    ByteBuf body = Unpooled.wrappedBuffer(reply.body().toArray(new byte[0][]));
     response.setStatusCode(reply.status()).headers().addAll(reply.headers());
-    if (length > 0) {
-      response.putHeader(HttpHeaders.CONTENT_LENGTH, Long.toString(length));
+    if (body.isReadable()) {
+      response.putHeader(HttpHeaders.CONTENT_LENGTH, Integer.toString(body.readableBytes()));
     }
-    new Writer(response, reply.body().iterator(), length).run();
+    write(response, body);
   }
 
-  /** Copies the parts of a body into the connection, while that has room. */
-  private static final class Writer implements Runnable {
-    private final HttpServerResponse response;
-    private final Iterator<byte[]> parts;
-    private long leftBytes;
-    private byte[] part = new byte[0];
-    private int offset;
-
-    Writer(HttpServerResponse response, Iterator<byte[]> parts, long length) {
-      this.response = response;
-      this.parts = parts;
-      this.leftBytes = length;
-    }
-
-    @Override
-    public void run() {
-      while (!response.closed() && !response.ended()) {
-        if (leftBytes <= WRITE_BYTES) {
-          response.end(next());
-        } else if (response.writeQueueFull()) {
-          response.drainHandler(room -> run());
-          return;
-        } else {
-          response.write(next());
-        }
+  /** Writes the rest of a body, while the connection has room. */
+  private static void write(HttpServerResponse response, ByteBuf body) {
+    while (!response.closed() && !response.ended()) {
+      if (body.readableBytes() <= WRITE_BYTES) {
+        response.end(VertxAdapters.wrap(body));
+      } else if (response.writeQueueFull()) {
+        response.drainHandler(room -> write(response, body));
+        return;
+      } else {
+        response.write(VertxAdapters.wrap(body.readSlice(WRITE_BYTES)));
       }
-    }
-
-    private Buffer next() {
-      int size = (int) Math.min(WRITE_BYTES, leftBytes);
-      Buffer chunk = Buffer.buffer(size);
-      while (chunk.length() < size) {
-        if (offset == part.length) {
-          part = parts.next();
-          offset = 0;
-        }
-        int count = Math.min(size - chunk.length(), part.length - offset);
-        chunk.appendBytes(part, offset, count);
-        offset += count;
-      }
-      leftBytes -= size;
-      return chunk;
     }
   }
 }

@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -51,7 +53,8 @@ public final class RegistryAccess {
       LongSupplier leaderlessNs,
       Catalogue catalogue,
       ProbePolicy policy,
-      ReaderPool readers) {}
+      ReaderPool readers,
+      IntSupplier maxConnections) {}
 
   /** A state of the catalogue, and the caller who reads it. Any thread. */
   public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
@@ -89,6 +92,11 @@ public final class RegistryAccess {
         }
       }
       return version.toString();
+    }
+
+    /** Returns a text that is equal for two readings only if they see the same of everything. */
+    public String version() {
+      return view.revision() + "," + user();
     }
 
     /** Returns a text that stands for the caller's permissions. */
@@ -138,6 +146,12 @@ public final class RegistryAccess {
   /** Returns the time on the clock of the catalogue's changes. Any thread. */
   public long unixMs() {
     return member.catalogue.unixMs();
+  }
+
+  /** Returns how many requests may wait for a change: a quarter of the connections stays free. */
+  public int maxWaiting() {
+    int connections = member.maxConnections.getAsInt();
+    return Math.min(Limits.DIALECT_WAITING, connections - connections / 4);
   }
 
   public boolean isLeader() {

@@ -118,7 +118,8 @@ final class RegistryParts {
                       core.raft()::leaderlessNs,
                       catalogue,
                       policy,
-                      readers),
+                      readers,
+                      core.loops().connections()::maxConnections),
                   services.catalogueService(hub, own),
                   services.registrar(loop),
                   new StoreAccess(own.access(), services.localClient(hub, own), own.lease()));

@@ -26,6 +26,8 @@ import picocli.CommandLine.Parameters;
     })
 final class NamespaceRoleCommand implements Command {
 
+  private static final String CONSUL_KV = "/consul/kv/";
+
   @Parameters(index = "0", paramLabel = "NAME", description = "the namespace, such as test")
   private String name = "";
 
@@ -49,7 +51,11 @@ final class NamespaceRoleCommand implements Command {
     List<String> prefixes =
         namespace.isDefault()
             ? List.of(
-                namespace.serving(), Namespace.RESERVED, namespace.config(), namespace.clients())
+                namespace.serving(),
+                Namespace.RESERVED,
+                namespace.config(),
+                namespace.clients(),
+                CONSUL_KV)
             : List.of(namespace.root() + "/");
     try (RemoteCluster cluster = options.open(invocation)) {
       Auth auth = cluster.client().auth();

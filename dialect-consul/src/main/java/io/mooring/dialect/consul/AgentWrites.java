@@ -68,7 +68,9 @@ final class AgentWrites {
   }
 
   private Future<HttpReply> registerInCatalog(Call call) {
-    return store(call, checked(() -> ServiceDefinition.ofCatalog(call.body())), true)
+    Fields body = call.body();
+    call.inScope(body.object("Service"));
+    return store(call, checked(() -> ServiceDefinition.ofCatalog(body)), true)
         .map(HttpReply.json(200, true));
   }
 
@@ -83,6 +85,7 @@ final class AgentWrites {
         .compose(
             found -> {
               InstanceName before = found.ids().services.get(sent.kept().id());
+              sent.checks().forEach(one -> refuseTaken(found.ids(), one.check().id(), before));
               // First, since a repeated request would no longer find the old one.
               Future<?> left =
                   before == null || before.equals(name)
@@ -93,6 +96,15 @@ final class AgentWrites {
                       registry.edit(
                           context, name, stored -> sent.replace(name, stored, keepChecks)));
             });
+  }
+
+  /** A heartbeat names only its check, so two services of a node cannot share such an id. */
+  private static void refuseTaken(
+      AgentIndex.Ids ids, String checkId, @Nullable InstanceName owner) {
+    InstanceName holder = ids.checks.get(checkId);
+    if (holder != null && !holder.equals(owner)) {
+      throw Exchange.invalid("Another service of this node has the CheckID \"" + checkId + "\"");
+    }
   }
 
   private interface Update {
@@ -175,7 +187,12 @@ final class AgentWrites {
             name ->
                 registry
                     .admit(call.context(), name, List.of(sent.check()))
-                    .compose(admitted -> change(call, name, add)))
+                    .compose(admitted -> index.read(call.context(), AgentIndex.Node.of(call), true))
+                    .compose(
+                        found -> {
+                          refuseTaken(found.ids(), id, name);
+                          return change(call, name, add);
+                        }))
         .map(DONE);
   }
 

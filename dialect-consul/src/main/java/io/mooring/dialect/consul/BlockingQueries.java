@@ -1,9 +1,7 @@
 package io.mooring.dialect.consul;
 
-import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.mvccpb.Event;
-import io.mooring.base.Limits;
 import io.mooring.config.GoDuration;
 import io.mooring.dialect.Exchange;
 import io.mooring.dialect.HttpReply;
@@ -22,7 +20,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,16 +44,11 @@ final class BlockingQueries {
    * @param user tells apart those who may see different results
    * @param evaluate reads the present result, with the permissions that the user has then
    * @param keys those whose changes count; null for any change of the catalogue
-   * @param matters whether the change of a key can alter an answer
    */
-  record Source(
-      String user,
-      Supplier<Future<Answer>> evaluate,
-      @Nullable KeyRange keys,
-      BiPredicate<ByteString, Answer> matters) {
+  record Source(String user, Supplier<Future<Answer>> evaluate, @Nullable KeyRange keys) {
 
     static Source ofCatalogue(String user, Supplier<Future<Answer>> evaluate) {
-      return new Source(user, evaluate, null, (key, last) -> true);
+      return new Source(user, evaluate, null);
     }
   }
 
@@ -89,11 +81,12 @@ final class BlockingQueries {
     if (index == 0 || Long.compareUnsigned(first.index(), index) > 0 || closed) {
       return Future.succeededFuture(withIndex(first, first.index()));
     }
-    if (waiting.incrementAndGet() > Limits.DIALECT_WAITING) {
+    if (waiting.incrementAndGet() > registry.maxWaiting()) {
       waiting.decrementAndGet();
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
-    String key = call.selector() + source.user;
+    String key =
+        call.selector() + first.reply().status() + source.user; // the keys may depend on it
     Topic known = topics.get(key);
     Topic topic = known == null ? new Topic(key, source, first) : known;
     boolean same = first.reply().hasContentOf(topic.last.reply()); // then one copy serves all
@@ -194,7 +187,7 @@ final class BlockingQueries {
     private boolean evaluating;
     private boolean changedMeanwhile;
 
-    /** Of the newest event that counts. A stale read may not have it yet. */
+    /** Of the newest event. A stale read may not have it yet. */
     private long eventRevision;
 
     Topic(String key, Source source, Answer first) {
@@ -225,11 +218,8 @@ final class BlockingQueries {
 
     @Override
     public void onEvents(long revision, List<Event> events) {
-      if (evaluating
-          || events.stream().anyMatch(event -> source.matters.test(event.getKv().getKey(), last))) {
-        eventRevision = events.get(events.size() - 1).getKv().getModRevision();
-        loop.execute(this::changed);
-      }
+      eventRevision = events.get(events.size() - 1).getKv().getModRevision();
+      loop.execute(this::changed);
     }
 
     @Override

@@ -89,7 +89,17 @@ record Call(Exchange exchange, Site site, String rest, Map<String, List<String>>
 
   /** Returns the body, whose fields match in any case. */
   Fields body() {
-    return new Fields(exchange.body().length() == 0 ? new JsonObject() : exchange.json());
+    return inScope(new Fields(exchange.body().length() == 0 ? new JsonObject() : exchange.json()));
+  }
+
+  /** Returns a part of the body, or throws if that names another place than the request does. */
+  Fields inScope(Fields fields) {
+    site.check(fields.text("Datacenter"), fields.text("Partition"), fields.text("PeerName"));
+    if (!List.of("", Namespace.DEFAULT.name(), namespace().name())
+        .contains(fields.text("Namespace"))) {
+      throw Exchange.invalid("The body has another Namespace than the request; use ?ns=");
+    }
+    return fields;
   }
 
   /** Returns a text that is equal for two requests of a route only if they select the same. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 record CheckDefinition(HealthCheck check, JsonObject names) {
 
-  /** Nobody notices a dead host, and Spring never registers again; so this is long, and finite. */
+  /** No agent reports a dead host, and Spring never registers again: so it is long, but finite. */
   private static final long DEFAULT_REMOVAL_MS = TimeUnit.HOURS.toMillis(72);
 
   private static final long MIN_REMOVAL_MS = TimeUnit.MINUTES.toMillis(1);

@@ -64,9 +64,11 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
               .filter(tag -> !tag.isEmpty())
               .toList();
       node = node(endpoint.host(), endpoint.host(), datacenter, index);
+      // An id must be unique on its node, and Eureka's is the host unless a client sends one.
+      String scope = instance.id().equals(endpoint.host()) ? named.service().name() + ":" : "";
       service =
           service(
-                  instance.id(),
+                  scope + instance.id(),
                   named.service().name(),
                   endpoint.host(),
                   endpoint.port(),
@@ -76,12 +78,15 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
               .put("Weights", weights(instance.weight(), 1));
     } else {
       kept.added().forEach(meta::remove);
-      boolean weighted = mixed || !kept.weights().isEmpty() || instance.control() != null;
+      int usual = mixed ? instance.weight() : 1;
+      int passing = kept.weights().getValue("Passing") instanceof Integer sent ? sent : usual;
       int warning = kept.weights().getValue("Warning") instanceof Integer sent ? sent : 1;
       node = node(kept.node(), kept.nodeAddress(), datacenter, index);
       service =
           service(kept.id(), kept.name(), kept.address(), endpoint.port(), kept.tags(), meta, index)
-              .put("Weights", weights(weighted ? instance.weight() : 1, warning))
+              .put(
+                  "Weights",
+                  weights(instance.control() == null ? passing : instance.weight(), warning))
               .put("EnableTagOverride", kept.tagOverride());
     }
     return new Entry(node, service, checks(node, service, instance, kept));

@@ -50,24 +50,26 @@ final class KvRoutes {
   private Future<HttpReply> get(Call call) {
     boolean prefix = call.has("recurse") || call.has("keys");
     String key = keyOf(call, prefix);
-    KeyRange keys = Txns.range(key, prefix);
-    // Spring waits for its prefixes in turn, so any write must wake one that nobody uses.
-    KeyRange watched = prefix ? Txns.range(KvStore.rootOf(call.namespace()), true) : keys;
     return registry
         .store()
         .user(call.context())
         .compose(
-            user -> {
-              BlockingQueries.Source source =
-                  new BlockingQueries.Source(
-                      user,
-                      () -> read(call.later(), call, key, prefix),
-                      watched,
-                      (changed, last) ->
-                          last.reply().status() == 404 || keys.contains(changed.toByteArray()));
-              return read(call.context(), call, key, prefix)
-                  .compose(first -> blocking.reply(call, first, source));
-            });
+            user ->
+                read(call.context(), call, key, prefix)
+                    .compose(
+                        first -> {
+                          // Spring waits for its prefixes in turn, so any write must wake an unused
+                          // one.
+                          KeyRange watched =
+                              prefix && first.reply().status() == 404
+                                  ? Txns.range(KvStore.LAST_WRITE, false)
+                                  : Txns.range(key, prefix);
+                          return blocking.reply(
+                              call,
+                              first,
+                              new BlockingQueries.Source(
+                                  user, () -> read(call.later(), call, key, prefix), watched));
+                        }));
   }
 
   private Future<Answer> read(CallContext context, Call call, String key, boolean prefix) {

@@ -12,6 +12,7 @@ import static io.mooring.dialect.consul.Txns.utf8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
+import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
@@ -39,20 +40,21 @@ import org.jspecify.annotations.Nullable;
  *   /consul/kv/NAME     the plain value; its revisions are the two indexes
  *   meta/KEY            flags, lock index and session, unless all are zero
  *   held/SESSION/KEY    the session has locked it
- *   delay/KEY           on a lease: nobody may lock it yet
+ *   delay/KEY           on a lease: the lock delay
  *   deleted/DIRECTORY/  its revision is that of the last delete in that directory
  *   last-write          its revision is the index of whatever does not exist
  * </pre>
  *
  * So the index of a prefix is the same on every member, and after any restart or compaction. Spring
- * refreshes an application whenever it differs.
+ * refreshes an application whenever it differs. {@link DirectWrites} adds the last two for a write
+ * through etcd's API.
  */
 final class KvStore {
 
   private static final String META = Txns.OWN + "meta";
   private static final String DELAY = Txns.OWN + "delay";
   private static final String DELETED = Txns.OWN + "deleted";
-  private static final String LAST_WRITE = Txns.OWN + "last-write";
+  static final String LAST_WRITE = Txns.OWN + "last-write";
   private static final int ATTEMPTS = 20;
 
   /** What is kept beside a value. The session is empty unless it is locked. */
@@ -109,7 +111,7 @@ final class KvStore {
     return Txns.OWN + "held/" + session;
   }
 
-  private static String directoryOf(String key) {
+  static String directoryOf(String key) {
     return key.substring(0, key.lastIndexOf('/') + 1);
   }
 
@@ -226,14 +228,17 @@ final class KvStore {
   }
 
   /** A directory that becomes empty loses its mark, and its parent gets one. */
+  private static TxnRequest.Builder mark(String directory, Compare.Builder isEmpty) {
+    return TxnRequest.newBuilder()
+        .addCompare(isEmpty.setRangeEnd(Txns.end(directory)))
+        .addSuccess(delete(DELETED + directory, true))
+        .addSuccess(touch(DELETED + parentOf(directory)))
+        .addFailure(touch(DELETED + directory));
+  }
+
   private static List<RequestOp> deletion(String key) {
     String directory = directoryOf(key);
-    TxnRequest.Builder mark =
-        TxnRequest.newBuilder()
-            .addCompare(unchanged(key + '\0', 0).setRangeEnd(Txns.end(directory)))
-            .addSuccess(delete(DELETED + directory, true))
-            .addSuccess(touch(DELETED + parentOf(directory)))
-            .addFailure(touch(DELETED + directory));
+    TxnRequest.Builder mark = mark(directory, unchanged(key + '\0', 0));
     if (!key.equals(directory)) {
       mark.addCompare(unchanged(directory, 0).setRangeEnd(utf8(key)));
     }
@@ -241,6 +246,35 @@ final class KvStore {
         delete(key, false),
         delete(META + key, false),
         RequestOp.newBuilder().setRequestTxn(mark).build());
+  }
+
+  /** Returns the revision of the last write with a mark, as of a revision; 0 stands for now. */
+  Future<Long> lastWrite(CallContext context, long revision) {
+    return txns.read(context, true, get(LAST_WRITE).setRevision(revision))
+        .map(found -> one(found, 0).getModRevision());
+  }
+
+  /**
+   * Adds the marks for the write of a revision, unless that has brought its own.
+   *
+   * @param directory that of a deleted key; empty for a put
+   */
+  Future<?> markDirectWrite(CallContext context, long revision, String directory) {
+    return lastWrite(context, revision)
+        .recover(compacted -> lastWrite(context, 0))
+        .compose(
+            marked -> {
+              // A delete that has taken the marks, too, has emptied the store on purpose.
+              if (marked == revision || (marked == 0 && !directory.isEmpty())) {
+                return Future.succeededFuture();
+              }
+              TxnRequest.Builder txn = TxnRequest.newBuilder();
+              if (!directory.isEmpty()) {
+                txn.addSuccess(
+                    RequestOp.newBuilder().setRequestTxn(mark(directory, unchanged(directory, 0))));
+              }
+              return commit(context, txn);
+            });
   }
 
   private static String parentOf(String prefix) {
@@ -281,7 +315,7 @@ final class KvStore {
   /**
    * Unlocks or deletes a key of a session that has ended, if that still holds it.
    *
-   * @param delayLease nobody may lock the key until this lease ends; 0 for none
+   * @param delayLease the key cannot be locked until this lease ends; 0 for none
    */
   Future<Boolean> abandon(
       CallContext context, String key, String session, boolean deleting, long delayLease) {

@@ -14,7 +14,6 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -106,13 +105,7 @@ final class Router implements Dialect.Handler {
   }
 
   private void check(Call call) {
-    if (!call.text("dc").isEmpty() && !call.text("dc").equals(site.datacenter())) {
-      throw Exchange.error(
-          Code.INTERNAL, "No path to datacenter: there is only " + site.datacenter());
-    }
-    if (!Set.of("", "default").contains(call.text("partition")) || !call.text("peer").isEmpty()) {
-      throw Exchange.invalid("Mooring has no partitions and no peerings");
-    }
+    site.check(call.text("dc"), call.text("partition"), call.text("peer"));
     if (call.has("stale") && call.has("consistent")) {
       throw Exchange.invalid("Cannot specify ?stale with ?consistent, conflicting semantics.");
     }

@@ -133,10 +133,8 @@ record ServiceDefinition(
   }
 
   private static String endpoint(String scheme, String host, int port) {
-    String bare = host.replaceAll("^\\[|]$", "");
-    String url = scheme + "://" + new Endpoint("", bare, 0).address() + ":" + port;
-    Endpoint parsed = Endpoint.parse(url);
-    if (parsed == null || !parsed.host().equals(bare)) {
+    String url = Endpoint.url(scheme, host, port);
+    if (url == null) {
       throw Exchange.invalid("Invalid service address: it must be a host name or an IP address");
     }
     return url;

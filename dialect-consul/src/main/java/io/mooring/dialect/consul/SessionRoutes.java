@@ -137,8 +137,7 @@ final class SessionRoutes {
                   new BlockingQueries.Source(
                       user,
                       () -> read.apply(call.later()),
-                      Txns.range(Sessions.LAST_CHANGE, false),
-                      (key, last) -> true);
+                      Txns.range(Sessions.LAST_CHANGE, false));
               return read.apply(call.context())
                   .compose(first -> blocking.reply(call, first, source));
             });

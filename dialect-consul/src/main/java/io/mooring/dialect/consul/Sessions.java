@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,9 +43,11 @@ final class Sessions {
   /** Its revision is the index of all sessions. */
   static final String LAST_CHANGE = Txns.OWN + "last-session";
 
+  /** With the id of a lease it is the name of a lock, which the expiry guard never holds. */
+  private static final String UNGUARDED = Txns.OWN + "lease/";
+
   private static final String RECORDS = Txns.OWN + "sessions/";
   private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
-  private static final long SWEEP_NS = TimeUnit.SECONDS.toNanos(1);
   private static final int LOCKS_PER_STEP = 32;
 
   /** Any user may create a session, and one without a TTL never ends by itself. */
@@ -103,13 +104,17 @@ final class Sessions {
                       : txns.grant(context, ttlSeconds);
                 });
     return lease.compose(
-        id ->
-            txns.run(
-                context,
-                TxnRequest.newBuilder()
-                    .addSuccess(put(RECORDS + session.id(), utf8(record.encode()), 0))
-                    .addSuccess(put(ALIVE + session.id(), ByteString.EMPTY, id))
-                    .addSuccess(touch(LAST_CHANGE))));
+        id -> {
+          TxnRequest.Builder txn =
+              TxnRequest.newBuilder()
+                  .addSuccess(put(RECORDS + session.id(), utf8(record.encode()), 0))
+                  .addSuccess(put(ALIVE + session.id(), ByteString.EMPTY, id))
+                  .addSuccess(touch(LAST_CHANGE));
+          if (id != 0) {
+            txn.addSuccess(put(UNGUARDED + Long.toHexString(id), ByteString.EMPTY, id));
+          }
+          return txns.run(context, txn);
+        });
   }
 
   /** Lists one session, or all for an empty id. */
@@ -180,17 +185,8 @@ final class Sessions {
                 keys.stream().map(key -> kv.abandon(context, key, id, deleting, lease)).toList()));
   }
 
-  /** Ends the sessions whose leases have, each second while this member leads. */
-  void sweepUntil(BooleanSupplier closed) {
-    if (!closed.getAsBoolean()) {
-      Future<?> swept = registry.isLeader() ? sweep() : Future.succeededFuture();
-      swept
-          .onFailure(cause -> LOG.debug("sessions are not swept yet", cause))
-          .onComplete(done -> registry.loop().timer(SWEEP_NS, () -> sweepUntil(closed)));
-    }
-  }
-
-  private Future<?> sweep() {
+  /** Ends the sessions whose leases have. For the leader. */
+  Future<?> sweep() {
     CallContext root = registry.registrar().asRoot();
     return txns.read(
             root, true, get(RECORDS, true).setCountOnly(true), get(ALIVE, true).setCountOnly(true))

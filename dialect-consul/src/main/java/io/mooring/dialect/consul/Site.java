@@ -1,6 +1,9 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.api.error.Code;
 import io.mooring.client.internal.Namespace;
+import io.mooring.dialect.Exchange;
+import java.util.Set;
 
 /**
  * What the flags decide.
@@ -11,4 +14,14 @@ import io.mooring.client.internal.Namespace;
 record Site(Namespace namespace, String datacenter, boolean sharedNode) {
 
   static final String SHARED_NODE = "mooring";
+
+  /** Throws unless a request means this site. Each name may be empty. */
+  void check(String wantedDatacenter, String partition, String peer) {
+    if (!wantedDatacenter.isEmpty() && !wantedDatacenter.equals(datacenter)) {
+      throw Exchange.error(Code.INTERNAL, "No path to datacenter: there is only " + datacenter);
+    }
+    if (!Set.of("", "default").contains(partition) || !peer.isEmpty()) {
+      throw Exchange.invalid("Mooring has no partitions and no peerings");
+    }
+  }
 }

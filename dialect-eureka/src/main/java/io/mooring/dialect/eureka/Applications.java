@@ -12,6 +12,7 @@ import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The lists of applications. Any thread but an event loop: a list may take long to encode. */
+/** The lists of applications. A list may take long to encode, so that is not for an event loop. */
 final class Applications {
 
   private static final long FULL_VERSION = 1;
@@ -32,13 +33,23 @@ final class Applications {
   private final Namespace namespace;
   private final FoldedNames names = new FoldedNames();
   private final Encodings<Piece> pieces = new Encodings<>();
+  private final Encodings<HttpReply> lists = new Encodings<>();
   private final Encodings<Set<String>> vips = new Encodings<>();
 
   Applications(Namespace namespace) {
     this.namespace = namespace;
   }
 
-  HttpReply all(Reading reading, Format format) {
+  /** Returns the whole list, on a loop. All requests of a user for one view share it. */
+  Future<HttpReply> all(RegistryAccess registry, Reading reading, Format format) {
+    return lists.get(
+        registry,
+        format.key() + reading.reader().user(),
+        reading.version(),
+        () -> all(reading, format));
+  }
+
+  private HttpReply all(Reading reading, Format format) {
     List<Piece> applications = new ArrayList<>();
     for (List<Service> services : names.in(reading.view(), namespace).values()) {
       if (isVisible(reading, services)) {

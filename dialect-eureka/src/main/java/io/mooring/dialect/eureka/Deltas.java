@@ -5,8 +5,10 @@ import io.mooring.catalogue.History;
 import io.mooring.client.internal.Namespace;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.HttpReply;
+import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The changes of the last three minutes. Any thread but an event loop.
+ * The changes of the last three minutes. Any thread.
  *
  * <p>A delta has no cursor, and its hash code only counts statuses: a client that has missed a
  * replaced instance would keep the dead address for good. So a delta carries a code that no list
@@ -45,6 +47,7 @@ final class Deltas {
   private final Namespace namespace;
   private final Applications applications;
   private final Encodings<Piece> pieces = new Encodings<>();
+  private final Encodings<HttpReply> replies = new Encodings<>();
   private final AtomicReference<Gap> gap = new AtomicReference<>(new Gap(-1, 0));
 
   Deltas(Namespace namespace, Applications applications) {
@@ -65,9 +68,22 @@ final class Deltas {
     return Math.floorMod(nowMs / FETCH_MS + client.hashCode(), FETCHES_PER_RESYNC) == 0;
   }
 
-  HttpReply delta(Reading reading, String client, long nowMs, Format format) {
-    History history = reading.view().history();
+  /** Returns the delta, on a loop. All requests of a user for one view and window share it. */
+  Future<HttpReply> delta(RegistryAccess registry, Reading reading, String client, Format format) {
+    long nowMs = registry.unixMs();
     long fromMs = (nowMs - WINDOW_MS) / STEP_MS * STEP_MS;
+    boolean whole =
+        observe(reading.view().history(), nowMs) <= nowMs - WINDOW_MS
+            && !isResyncTurn(client, nowMs);
+    return replies.get(
+        registry,
+        format.key() + whole + reading.reader().user(),
+        fromMs + "," + reading.version(),
+        () -> encode(reading, fromMs, whole, format));
+  }
+
+  private HttpReply encode(Reading reading, long fromMs, boolean whole, Format format) {
+    History history = reading.view().history();
     Map<String, List<Change>> byApp = new TreeMap<>();
     Set<String> partly = new HashSet<>();
     for (long number = history.end() - 1;
@@ -96,7 +112,6 @@ final class Deltas {
               pieces.get(
                   format.key() + app, version, () -> format.application(app, latest(changes))));
         });
-    boolean whole = observe(history, nowMs) <= nowMs - WINDOW_MS && !isResyncTurn(client, nowMs);
     return format.applications(
         reading.view().revision(), whole ? applications.countsOf(reading) : RESYNC, changed);
   }

@@ -11,7 +11,8 @@ public final class EurekaFlags implements DialectFlags {
   static final String PEERS = "peers";
 
   private static final String URL =
-      "https?://([\\w.~%!$&'()*+;=:-]+@)?([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+])"
+      "https?://(([\\w.~!$&'()*+;=:-]++|%[0-9A-Fa-f]{2})++@)?"
+          + "([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+])"
           + "(:(6[0-4][0-9]{3}|65[0-4][0-9]{2}|[1-5]?[0-9]{1,4}))?(/[\\w./-]*)?";
 
   @Override

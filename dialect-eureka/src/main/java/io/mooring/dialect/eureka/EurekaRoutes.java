@@ -17,13 +17,11 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Eureka's routes on one client loop. */
@@ -35,7 +33,8 @@ final class EurekaRoutes implements Dialect.Handler {
   /** A member that is cut off for longer sends the clients of deltas to their next URL. */
   private static final long MAX_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final Pattern PATH = Pattern.compile("/eureka(?:/v2)?/+(.*?)/?");
+  private static final String ROOT = "/eureka/";
+  private static final String ROOT_V2 = ROOT + "v2/";
 
   private final RegistryAccess registry;
   private final Applications applications;
@@ -68,11 +67,10 @@ final class EurekaRoutes implements Dialect.Handler {
 
   @Override
   public Future<HttpReply> serve(Exchange request) {
-    Matcher below = PATH.matcher(request.rawPath());
-    if (!below.matches()) {
+    List<String> path = below(request.rawPath());
+    if (path.isEmpty()) {
       return Future.succeededFuture(HttpReply.text(404, "Eureka's routes are below /eureka/\n"));
     }
-    List<String> path = Stream.of(below.group(1).split("/", -1)).map(Exchange::decode).toList();
     String first = path.get(0);
     if (request.method().equals("GET")) {
       return get(request, path);
@@ -83,6 +81,21 @@ final class EurekaRoutes implements Dialect.Handler {
       return new PeerBatch(instances, request.context()).run(request.json());
     }
     return unknownRoute();
+  }
+
+  /** Returns the decoded segments after {@code /eureka} or {@code /eureka/v2}; may be empty. */
+  private static List<String> below(String rawPath) {
+    List<String> path = new ArrayList<>();
+    if (rawPath.startsWith(ROOT)) {
+      int start = rawPath.startsWith(ROOT_V2) ? ROOT_V2.length() : ROOT.length();
+      for (String segment : rawPath.substring(start).split("/")) {
+        if (!segment.isEmpty()
+            || !path.isEmpty()) { // clients append "/apps" to a URL that ends with "/"
+          path.add(Exchange.decode(segment));
+        }
+      }
+    }
+    return path;
   }
 
   private static Future<HttpReply> unknownRoute() {
@@ -98,10 +111,15 @@ final class EurekaRoutes implements Dialect.Handler {
         throw EtcdError.NO_LEADER.exception();
       }
       String client = request.caller();
-      return read(request, reading -> deltas.delta(reading, client, registry.unixMs(), list));
+      return registry
+          .read(request.context(), false)
+          .compose(reading -> deltas.delta(registry, reading, client, list));
     }
     return switch (path.get(0) + "/" + (path.size() - 1)) {
-      case "apps/0" -> read(request, reading -> applications.all(reading, list));
+      case "apps/0" ->
+          registry
+              .read(request.context(), false)
+              .compose(reading -> applications.all(registry, reading, list));
       case "apps/1" -> read(request, reading -> applications.one(reading, last, plain));
       case "apps/2" ->
           read(request, reading -> applications.instance(reading, path.get(1), last, plain));
@@ -144,7 +162,7 @@ final class EurekaRoutes implements Dialect.Handler {
     Map<String, List<String>> parameters = request.parameters();
     Future<Integer> code =
         switch (request.method() + " " + String.join("/", path.subList(3, path.size()))) {
-          case "PUT " -> instances.heartbeat(context, name, dirtyMs(parameters), fromPeer);
+          case "PUT " -> instances.heartbeat(context, name, heartbeat(parameters, fromPeer));
           case "DELETE " -> instances.cancel(context, name, fromPeer);
           case "PUT status" -> instances.override(context, name, status(parameters));
           case "DELETE status" -> instances.override(context, name, InstanceStatus.UNKNOWN);
@@ -169,10 +187,13 @@ final class EurekaRoutes implements Dialect.Handler {
     return parameters.getOrDefault(name, List.of("")).get(0);
   }
 
-  private static long dirtyMs(Map<String, List<String>> parameters) {
+  private static Instances.Heartbeat heartbeat(
+      Map<String, List<String>> parameters, boolean fromPeer) {
     String name = "lastDirtyTimestamp";
-    return Registration.number(
-        JsonObject.of(name, first(parameters, name)), name, 0, Long.MAX_VALUE);
+    return new Instances.Heartbeat(
+        Registration.number(name, first(parameters, name), 0, Long.MAX_VALUE),
+        InstanceStatus.named(first(parameters, "status")),
+        fromPeer);
   }
 
   private static InstanceStatus status(Map<String, List<String>> parameters) {

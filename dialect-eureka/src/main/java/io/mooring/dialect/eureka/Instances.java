@@ -56,7 +56,9 @@ final class Instances {
             return stored.ownLease(sent.ttlSeconds());
           }
           InstanceStatus override =
-              old == null || old.override() == InstanceStatus.UNKNOWN
+              old == null
+                      || old.override() == InstanceStatus.UNKNOWN
+                      || (fromPeer && old.fromPeer())
                   ? sent.override()
                   : old.override();
           long sinceMs = old == null ? nowMs : old.sinceMs();
@@ -82,27 +84,39 @@ final class Instances {
   }
 
   /**
-   * Renews the lease, and writes nothing unless the instance has just left its Eureka server.
+   * What a heartbeat says.
    *
    * @param dirtyMs the time of the sender's document; 0 if it says none
+   * @param status what the sender shows; null if it says none
    */
-  Future<Integer> heartbeat(
-      CallContext context, InstanceName name, long dirtyMs, boolean fromPeer) {
-    return renew(context, name, registry.view(), dirtyMs, fromPeer)
+  record Heartbeat(long dirtyMs, @Nullable InstanceStatus status, boolean fromPeer) {
+
+    /** Returns whether the sender has a document that we have missed. */
+    boolean isAheadOf(Kept.Summary kept) {
+      // An override leaves the time as it is, and a peer does not repeat one that was lost.
+      boolean otherStatus = status != null && status.inCatalogue != kept.status();
+      return dirtyMs > kept.dirtyMs()
+          || (fromPeer && kept.fromPeer() && dirtyMs == kept.dirtyMs() && otherStatus);
+    }
+  }
+
+  /** Renews the lease, and writes nothing unless the instance has just left its Eureka server. */
+  Future<Integer> heartbeat(CallContext context, InstanceName name, Heartbeat sent) {
+    return renew(context, name, registry.view(), sent)
         .compose(
             code ->
                 code != UNKNOWN
                     ? Future.succeededFuture(code)
                     : registry
                         .read(context, true)
-                        .compose(sure -> renew(context, name, sure.view(), dirtyMs, fromPeer)));
+                        .compose(sure -> renew(context, name, sure.view(), sent)));
   }
 
   private Future<Integer> renew(
-      CallContext context, InstanceName name, CatalogueView view, long dirtyMs, boolean fromPeer) {
+      CallContext context, InstanceName name, CatalogueView view, Heartbeat sent) {
     Instance instance = view.instance(name);
-    Kept kept = Kept.of(instance);
-    if (instance == null || kept == null || instance.leaseId() == 0 || dirtyMs > kept.dirtyMs()) {
+    Kept.Summary kept = Kept.Summary.of(instance);
+    if (instance == null || kept == null || instance.leaseId() == 0 || sent.isAheadOf(kept)) {
       return Future.succeededFuture(UNKNOWN);
     }
     return registry
@@ -110,10 +124,11 @@ final class Instances {
         .renewLease(context, instance.leaseId())
         .compose(
             alive -> {
-              if (alive && kept.fromPeer() && !fromPeer) {
+              if (alive && kept.fromPeer() && !sent.fromPeer) {
                 return change(context, name, (draft, old) -> old.local().into(draft));
               }
-              boolean outdated = fromPeer && dirtyMs != 0 && dirtyMs < kept.dirtyMs();
+              boolean outdated =
+                  sent.fromPeer && sent.dirtyMs != 0 && sent.dirtyMs < kept.dirtyMs();
               return Future.succeededFuture(!alive ? UNKNOWN : outdated ? OUTDATED : OK);
             });
   }

@@ -2,6 +2,7 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Status;
 import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,22 @@ record Kept(
     long dirtyMs,
     long sinceMs,
     boolean fromPeer) {
+
+  /** What a heartbeat needs of it. The status is that which Eureka would show. */
+  record Summary(long dirtyMs, boolean fromPeer, Status status) {
+
+    /** Returns null for an instance of another protocol. */
+    static @Nullable Summary of(@Nullable Instance instance) {
+      return instance != null && instance.origin().via().equals(EurekaFlags.NAME)
+          ? instance.origin().summary(Summary.class, Summary::parse)
+          : null;
+    }
+
+    private static Summary parse(JsonObject json) {
+      Kept kept = Kept.parse(json);
+      return new Summary(kept.dirtyMs, kept.fromPeer, kept.own.under(kept.override));
+    }
+  }
 
   /** Returns null for an instance of another protocol. */
   static @Nullable Kept of(@Nullable Instance instance) {

@@ -88,6 +88,8 @@ final class Peer {
   private enum Action {
     REGISTER("Register"),
     CANCEL("Cancel"),
+    /** A server that starts copies our overrides, and no registration removes them there. */
+    DELETE_OVERRIDE("DeleteStatusOverride"),
     HEARTBEAT("Heartbeat");
 
     final String word;
@@ -190,17 +192,30 @@ final class Peer {
       if (isFromPeer(named)) {
         changes.remove(named.name());
       } else if (changes.size() < MAX_CHANGES) {
-        // Also for an expiry, which Eureka would count as a loss for its self-preservation.
-        Action action = change.after() == null ? Action.CANCEL : Action.REGISTER;
-        changes.put(named.name(), new Item(action, named));
+        changes.put(named.name(), new Item(actionFor(change, changes.get(named.name())), named));
       } else {
         missed = true;
       }
     }
   }
 
+  private static Action actionFor(Change change, @Nullable Item waiting) {
+    if (change.after() == null) {
+      return Action.CANCEL; // also for an expiry, which Eureka's self-preservation would count
+    }
+    boolean lifted = hasOverride(change.before()) && !hasOverride(change.after());
+    return lifted || (waiting != null && waiting.action == Action.DELETE_OVERRIDE)
+        ? Action.DELETE_OVERRIDE
+        : Action.REGISTER;
+  }
+
+  private static boolean hasOverride(@Nullable Instance instance) {
+    Kept kept = Kept.of(instance);
+    return kept != null && kept.override() != InstanceStatus.UNKNOWN;
+  }
+
   private static boolean isFromPeer(Named named) {
-    Kept kept = Kept.of(named.instance());
+    Kept.Summary kept = Kept.Summary.of(named.instance());
     return kept != null && kept.fromPeer();
   }
 
@@ -290,10 +305,10 @@ final class Peer {
       boolean unknown =
           results.getValue(i) instanceof JsonObject result
               && Objects.equals(result.getValue("statusCode"), Instances.UNKNOWN);
-      Named named =
-          unknown && batch.get(i).action == Action.HEARTBEAT
-              ? current(batch.get(i).named.name())
-              : null;
+      Action action = batch.get(i).action;
+      boolean register =
+          action == Action.DELETE_OVERRIDE || (unknown && action == Action.HEARTBEAT);
+      Named named = register ? current(batch.get(i).named.name()) : null;
       if (named != null) {
         changes.putIfAbsent(named.name(), new Item(Action.REGISTER, named));
       }

@@ -83,8 +83,10 @@ final class PeerBatch {
               instances.heartbeat(
                   context,
                   name,
-                  Registration.number(item, "lastDirtyTimestamp", 0, Long.MAX_VALUE),
-                  true);
+                  new Instances.Heartbeat(
+                      Registration.number(item, "lastDirtyTimestamp", 0, Long.MAX_VALUE),
+                      InstanceStatus.named(item.getValue("status")),
+                      true));
           case "Cancel" -> instances.cancel(context, name, true);
           case "StatusUpdate" ->
               instances.override(context, name, InstanceStatus.orUnknown(item.getValue("status")));

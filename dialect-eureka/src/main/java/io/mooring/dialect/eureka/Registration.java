@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ record Registration(
   static final String OWN_DATA_CENTER = "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo";
 
   private static final String AMAZON = "com.netflix.appinfo.AmazonInfo";
+  private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
   private static final int MAX_NAME_CHARS = 255;
   private static final int MAX_SECONDS = 10_000_000;
   private static final List<String> TEXTS =
@@ -119,10 +121,8 @@ record Registration(
   }
 
   private static String url(String scheme, String host, JsonObject port) {
-    String bare = host.replaceAll("^\\[|]$", "");
-    String url = scheme + "://" + new Endpoint("", bare, 0).address() + ":" + port.getValue("$");
-    Endpoint parsed = Endpoint.parse(url);
-    if (parsed == null || !parsed.host().equals(bare)) {
+    String url = Endpoint.url(scheme, host, port.getInteger("$"));
+    if (url == null) {
       throw Exchange.invalid("hostName must be a host name or an IP address");
     }
     return url;
@@ -154,7 +154,7 @@ record Registration(
             : new JsonObject().put("$", json.getValue(name));
     String enabled = text(port, "@enabled");
     return port(
-        (int) number(JsonObject.of(name, text(port, "$")), name, usual, 65_535),
+        (int) number(name, text(port, "$"), usual, 65_535),
         enabled.isEmpty() ? usuallyEnabled : Boolean.parseBoolean(enabled));
   }
 
@@ -168,11 +168,14 @@ record Registration(
   }
 
   static long number(JsonObject json, String name, long absent, long max) {
-    String text = text(json, name);
+    return number(name, text(json, name), absent, max);
+  }
+
+  static long number(String name, String text, long absent, long max) {
     if (text.isEmpty()) {
       return absent;
     }
-    if (!text.matches("[0-9]{1,18}") || Long.parseLong(text) > max) {
+    if (!DIGITS.matcher(text).matches() || Long.parseLong(text) > max) {
       throw Exchange.invalid(name + " must be a number from 0 to " + max);
     }
     return Long.parseLong(text);

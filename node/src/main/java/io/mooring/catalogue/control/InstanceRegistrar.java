@@ -235,7 +235,7 @@ public final class InstanceRegistrar {
 
   /**
    * Applies the control key, and makes the TTL checks critical whose keys have ended. It acts as
-   * root: whoever may write a control key decides on the instance.
+   * root: the permission for a control key is enough to change the instance.
    *
    * @return false if a key has changed since the read
    */

@@ -129,6 +129,11 @@ public final class ClientConnections {
     }
   }
 
+  /** Returns how many connections may be open. */
+  public int maxConnections() {
+    return maxConnections;
+  }
+
   /**
    * Begins to count and limit the connections to these ports. The operating system and the heap may
    * permit fewer connections than the settings. Reads a file.

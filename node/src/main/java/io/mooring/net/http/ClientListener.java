@@ -57,6 +57,7 @@ public record ClientListener(
   HttpServerOptions options() {
     HttpServerOptions options = new HttpServerOptions();
     options
+        .setMaxInitialLineLength(Limits.HEADERS_BYTES)
         .setMaxHeaderSize(Limits.HEADERS_BYTES)
         .setMaxWebSocketFrameSize(Limits.WEB_SOCKET_FRAME_BYTES)
         .setPerMessageWebSocketCompressionSupported(false)

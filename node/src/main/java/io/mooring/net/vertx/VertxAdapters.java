@@ -1,5 +1,6 @@
 package io.mooring.net.vertx;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -20,6 +21,11 @@ public final class VertxAdapters {
   /** Returns a buffer over the first bytes of an array. {@link Buffer#buffer} would copy them. */
   public static Buffer wrap(byte[] bytes, int length) {
     return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes, 0, length));
+  }
+
+  /** Returns a buffer over the readable bytes of one on the heap, which needs no release. */
+  public static Buffer wrap(ByteBuf bytes) {
+    return BufferInternal.buffer(bytes.slice());
   }
 
   /** Returns a gRPC client with options, which uses one connection and does not own it. */

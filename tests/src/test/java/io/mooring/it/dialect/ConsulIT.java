@@ -169,6 +169,105 @@ class ConsulIT {
     assertThat(consul.get("kv/config/app/a?raw")).isEqualTo("3");
   }
 
+  @Test
+  void aWriteThroughEtcdsApiRaisesTheIndexesAsAnyOther() {
+    for (String ns : List.of("default", "test")) {
+      String root = (ns.equals("test") ? "/namespaces/test" : "") + "/consul/kv/";
+      String app = "kv/app/?recurse&ns=" + ns;
+      for (String key : List.of("old", "deep/old", "new")) {
+        consul.put("kv/app/" + key + "?ns=" + ns, "1");
+      }
+      try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+        var unused = consul.block("kv/none/?recurse&ns=" + ns);
+        var created = consul.block("kv/later/?recurse&ns=" + ns);
+        client.blocking().put(root + "later/a", "2");
+        assertThat(answer(unused).statusCode()).isEqualTo(404);
+        assertThat(answer(created).body()).contains("later/a");
+
+        for (String key : List.of("old", "deep/old")) {
+          long before = consul.index(app);
+          client.blocking().delete(root + "app/" + key);
+          await().until(() -> other.index(app) > before);
+        }
+      }
+    }
+  }
+
+  @Test
+  void twoServicesOfANodeCannotShareTheIdOfACheck() {
+    String service = "{'Name':'%s','ID':'%s','Check':{'CheckID':'ttl','TTL':'30s'}}";
+    consul.put(REGISTER, service.formatted("pay", "a"));
+    consul.put(REGISTER, service.formatted("renamed", "a"));
+    consul.put(REGISTER, "{'Name':'pay','ID':'b'}");
+
+    assertThat(other.send("PUT " + REGISTER, service.formatted("pay", "b")).body())
+        .contains("has the CheckID");
+    assertThat(
+            other
+                .send("PUT agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'9s'}")
+                .body())
+        .contains("has the CheckID");
+    other.put("agent/check/register", "{'Name':'own','ServiceID':'b','TTL':'9s'}");
+    assertThat(consul.ids("health/service/pay?passing")).isEmpty();
+    other.put("agent/check/deregister/own", "");
+    assertThat(consul.ids("health/service/pay?passing")).containsExactly("b");
+  }
+
+  @Test
+  void aBodyThatNamesAnotherPlaceChangesNothing() {
+    consul.put(
+        "catalog/register",
+        "{'Datacenter':'dc1','Node':'n','Address':'h','Service':{'Service':'pay'}}");
+
+    assertThat(consul.send("PUT catalog/deregister", "{'Datacenter':'dc2','Node':'n'}").body())
+        .contains("No path to datacenter");
+    assertThat(consul.send("PUT " + REGISTER, "{'Name':'a','Namespace':'test'}").body())
+        .contains("another Namespace");
+    assertThat(
+            consul
+                .send(
+                    "PUT catalog/register",
+                    "{'Node':'n','Address':'h','Service':{'Service':'b','Partition':'p'}}")
+                .body())
+        .contains("no partitions");
+    assertThat(consul.get("catalog/services")).isEqualTo("{\"pay\":[]}");
+  }
+
+  @Test
+  void weightsReadBackAsTheyWereSentAndALongNoteFits() {
+    consul.put(
+        REGISTER,
+        "{'Name':'pay','Meta':{'weight':'5'},'Weights':{'Passing':10},'Check':{'TTL':'9s'}}");
+    consul.put("agent/check/pass/service:pay?note=" + "x".repeat(5_000), "");
+    assertThat(consul.get("health/service/pay?passing"))
+        .contains("\"Passing\":10", "\"weight\":\"5\"");
+  }
+
+  @Test
+  void blockingQueriesLeaveConnectionsForOthers() {
+    try (MooringCluster small =
+        MooringCluster.builder().consul().flag("max-connections", "24").start()) {
+      ConsulClient client = ConsulClient.of(small.member(0));
+      client.put("kv/a", "1");
+      var queries = IntStream.range(0, 19).mapToObj(i -> client.block("kv/a")).toList();
+      await().until(() -> queries.stream().anyMatch(CompletableFuture::isDone));
+
+      client.put("kv/a", "2");
+      assertThat(queries.stream().map(query -> answer(query).statusCode()))
+          .containsOnly(200, 429)
+          .containsOnlyOnce(429);
+    }
+  }
+
+  @Test
+  void theLeaseOfASessionHasTheNameOfALockWhichNoGuardHolds() {
+    session("{'TTL':'100s'}");
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      assertThat(client.blocking().execute(Get.prefix("/mooring/consul/")).keyValues())
+          .anyMatch(key -> key.key().toString().endsWith("/" + Long.toHexString(key.lease())));
+    }
+  }
+
   private String session(String fields) {
     return new JsonObject(consul.put("session/create", fields)).getString("ID");
   }

@@ -201,6 +201,35 @@ class EurekaIT {
   }
 
   @Test
+  void aPeersHeartbeatRepairsAnOverrideThatWasLost() {
+    JsonObject overridden = item("Register", "a", 100);
+    overridden
+        .getJsonObject("instanceInfo")
+        .put("status", "OUT_OF_SERVICE")
+        .put("overriddenStatus", "OUT_OF_SERVICE");
+    assertThat(replicate(overridden, item("Heartbeat", "a", 100).put("status", "OUT_OF_SERVICE")))
+        .containsExactly(200, 200);
+
+    JsonObject up = item("Heartbeat", "a", 100).put("status", "UP");
+    assertThat(replicate(up, item("Register", "a", 100), up)).containsExactly(404, 200, 200);
+    assertThat(eureka.each("apps", "status")).containsExactly("a UP");
+
+    replicate(item("StatusUpdate", "a", 100).put("status", "DOWN"));
+    assertThat(eureka.each("apps", "status")).containsExactly("a DOWN");
+  }
+
+  @Test
+  void instancesWithoutIdsOnOneHostStayApartForConsul() {
+    eureka.register(instance("pay", ""));
+    eureka.register(instance("bank", ""));
+    assertThat(
+            new JsonObject(ConsulClient.of(cluster.leader()).get("catalog/node/host"))
+                .getJsonObject("Services")
+                .fieldNames())
+        .containsExactlyInAnyOrder("pay:host", "bank:host");
+  }
+
+  @Test
   void aMemberThatIsCutOffSendsItsClientsOnAndKeepsItsList() {
     eureka.register(instance("pay", "a"));
     cluster.partition(cluster.followers().get(0));

@@ -140,6 +140,9 @@ class RealEurekaIT {
 
     send("PUT", mooring + "apps/NEW/n/status?value=OUT_OF_SERVICE", "", JSON);
     soon().until(() -> get(eureka + "apps/NEW/n").contains("\"status\":\"OUT_OF_SERVICE\""));
+    // A server that starts copies the override, too. This request has the same effect.
+    send("PUT", eureka + "apps/NEW/n/status?value=DOWN", "", JSON);
+    soon().until(() -> get(mooring + "apps/NEW/n").contains("\"status\":\"DOWN\""));
     send("DELETE", mooring + "apps/NEW/n/status", "", JSON);
     soon().until(() -> get(eureka + "apps/NEW/n").contains("\"status\":\"UP\""));
 
