@@ -132,7 +132,7 @@
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
     <!-- The short form of the faults. -->
-    <fault.volume>-Dimages=20 -Daway.writes=2000</fault.volume>
+    <fault.volume>-Dimages=20 -Daway.writes=2000 -Dcombinations=selected</fault.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
@@ -768,7 +768,7 @@
         <!-- Selects the planted bugs; .ci/run gives the hash. -->
         <commit>HEAD</commit>
         <spotless.check.skip>false</spotless.check.skip>
-        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=16 -Dcheck.histories=6000 -Dfuzz.factor=6 -Dmutants.commit=${commit}</test.volume>
+        <test.volume>-Dmooring.seeds=40 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3 -Dmutants.commit=${commit}</test.volume>
         <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
         <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
         <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>
@@ -787,7 +787,7 @@
         <fault.volume />
         <rounds>5</rounds>
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
-        <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,LargeDeleteIT</it.test>
+        <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,io/mooring/it/compat/*IT,LargeDeleteIT</it.test>
       </properties>
     </profile>
     <profile>

@@ -154,6 +154,8 @@
             </goals>
             <configuration>
               <excludedGroups>${test.excluded},alone</excludedGroups>
+              <!-- The short classes of "client" come last, so that no fork waits for a long one. -->
+              <runOrder>reversealphabetical</runOrder>
             </configuration>
           </execution>
           <execution>

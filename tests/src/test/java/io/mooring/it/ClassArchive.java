@@ -1,7 +1,11 @@
 package io.mooring.it;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.mooring.base.TemporaryDirectory;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ClassArchive {
 
-  private static final long LIMIT_SECONDS = 60;
+  private static final long LIMIT_SECONDS = 180;
 
   /** The short form starts too few processes to win back the time that the archive takes. */
   private static final boolean SHORT_FORM = Integer.getInteger("rounds", 0) == 1;
@@ -35,7 +39,8 @@ final class ClassArchive {
 
   private static List<String> make(Path jar) {
     Path archive = jar.resolveSibling("it-" + Runtime.version().feature() + ".jsa");
-    try {
+    try (FileChannel turn = FileChannel.open(Path.of(archive + ".lock"), CREATE, WRITE)) {
+      turn.lock(); // one JVM rehearses, and the other finds its archive
       boolean fresh =
           Files.exists(archive)
               && Files.getLastModifiedTime(archive).compareTo(Files.getLastModifiedTime(jar)) > 0;
@@ -44,6 +49,7 @@ final class ClassArchive {
       }
       return List.of("-XX:SharedArchiveFile=" + archive, "-Xlog:cds=off", "-Xlog:cds+dynamic=off");
     } catch (IOException | InterruptedException e) {
+      System.err.println("no class archive, so starts are slower: " + e);
       return List.of();
     }
   }

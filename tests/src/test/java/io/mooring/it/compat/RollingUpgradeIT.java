@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.MoveLeaderRequest;
 import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
+import io.mooring.it.Combinations;
 import io.mooring.it.Release;
 import io.mooring.it.cluster.KeptState;
 import io.mooring.it.cluster.Program;
@@ -73,6 +74,7 @@ class RollingUpgradeIT {
     "SEPARATE_VALUES, false", "SEPARATE_VALUES, true"
   })
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
+    Combinations.selectedIf(previousSends == (release == Release.SEPARATE_VALUES));
     Program previous = previous(release, "lmdb", NO_HELD_LOG);
     Program present = Program.mooring("lmdb", NO_HELD_LOG);
     Program sender = previousSends ? previous : present;

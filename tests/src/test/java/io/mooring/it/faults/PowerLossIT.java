@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,7 +123,7 @@ class PowerLossIT {
           .as("the member has shortened its log")
           .anyMatch(call -> call.paths().get(0).toString().endsWith(".seg"));
     }
-    assertThat(startOnImages(engine, calls, IMAGES)).isEmpty();
+    assertThat(startOnImages(engine, calls, IMAGES, failure -> false)).isEmpty();
     reporter.publishEntry(
         engine, "%d puts, %d calls, %d images".formatted(seen.size(), calls.size(), IMAGES));
   }
@@ -134,8 +135,8 @@ class PowerLossIT {
     long firstPut = seen.firstEntry().getValue().position;
     List<Call> calls = new ArrayList<>(disk.calls());
     calls.removeIf(call -> call.kind() == Kind.SYNC && call.position() > firstPut);
-    assertThat(startOnImages("memory", calls, 100))
-        .anyMatch(failure -> failure.contains("when the puts after revision"));
+    Predicate<String> lost = failure -> failure.contains("when the puts after revision");
+    assertThat(startOnImages("memory", calls, 100, lost)).anyMatch(lost);
   }
 
   /** Lets a member work until it kills itself at a point of {@link DiskRecorder#killAt}. */
@@ -240,16 +241,20 @@ class PowerLossIT {
     return all.getHeader().getRevision();
   }
 
-  /** Returns a description of each image on which the member did not start, or had wrong keys. */
-  private List<String> startOnImages(String engine, List<Call> calls, int count)
-      throws IOException {
+  /**
+   * Returns a description of each image on which the member did not start, or had wrong keys.
+   *
+   * @param enough a description after which no further image is tried
+   */
+  private List<String> startOnImages(
+      String engine, List<Call> calls, int count, Predicate<String> enough) throws IOException {
     List<String> failures = new ArrayList<>();
     CrashImages images = new CrashImages(disk.root(), calls);
     Path image = temp.resolve("image");
     images.write(image, disk.position(), 1, random);
     assertSameFiles(image);
     List<Long> positions = calls.stream().map(Call::position).toList();
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < count && failures.stream().noneMatch(enough); i++) {
       int index = random.nextInt(calls.size());
       if (i % 2 == 0) {
         List<Long> changes = images.changesOfNames();

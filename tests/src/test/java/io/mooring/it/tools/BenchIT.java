@@ -186,6 +186,26 @@ class BenchIT {
   }
 
   @Test
+  void measuresTheProtocolsOfOtherRegistries() {
+    try (ServerProcess bench =
+        bench(
+            "eureka",
+            "consul",
+            "--instances=30",
+            "--watchers=20",
+            "--keys=100",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1")) {
+      bench.awaitOutput("blocking queries");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("eureka +memory\n +Heartbeats +[1-9].*\n +Lists +[1-9]")
+          .containsPattern("Change to the last blocking query +[1-9]");
+    }
+  }
+
+  @Test
   void drawsAGrowthCurve() throws IOException {
     Path markdown = pages.resolve("a.md");
     try (ServerProcess bench =

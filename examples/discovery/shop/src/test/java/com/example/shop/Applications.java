@@ -51,7 +51,8 @@ abstract class Applications {
   Process java(String name, String... jarAndArguments) throws IOException {
     assertTrue(Files.exists(Path.of(jarAndArguments[0])), jarAndArguments[0] + " is not built");
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-jar"));
+    List<String> command =
+        new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar"));
     command.addAll(List.of(jarAndArguments));
     Process process =
         new ProcessBuilder(command)

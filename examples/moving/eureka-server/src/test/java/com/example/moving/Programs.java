@@ -68,6 +68,7 @@ final class Programs implements AutoCloseable {
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-jar",
                 "../" + module + "/target/" + module + ".jar",
                 "--spring.application.name=" + module,
