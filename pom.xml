@@ -768,7 +768,7 @@
         <!-- Selects the planted bugs; .ci/run gives the hash. -->
         <commit>HEAD</commit>
         <spotless.check.skip>false</spotless.check.skip>
-        <test.volume>-Dmooring.seeds=40 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3 -Dmutants.commit=${commit}</test.volume>
+        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3 -Dmutants.commit=${commit}</test.volume>
         <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
         <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
         <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>

@@ -162,9 +162,13 @@ class CatalogueIndexTest {
     assertThat(used).isLessThanOrEqualTo(500L * 100_000).isLessThanOrEqualTo(view.bytes());
   }
 
+  /** The serial collector leaves dead objects in place, except in each fourth full collection. */
   private static long usedHeap() {
-    System.gc();
-    System.gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      System.gc();
+      least = Math.min(least, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+    }
+    return least;
   }
 }

@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * A test of real processes may have more combinations than {@code .ci/run} has time for. That runs
- * a selection in which each value occurs; the profile {@code faults} runs all.
+ * a selection in which each value occurs; the profile {@code faults} runs all, and with {@code
+ * -Dreleases} also those of the releases.
  */
 public final class Combinations {
 

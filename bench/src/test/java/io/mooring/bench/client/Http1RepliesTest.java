@@ -17,7 +17,8 @@ class Http1RepliesTest {
     byte[] stream =
         ("HTTP/1.1 200 \r\nContent-Length: 3\r\n\r\n\r\n\n"
                 + "HTTP/1.1 204 No Content\r\n\r\n"
-                + "HTTP/1.1 201 \r\ntransfer-encoding: chunked\r\n\r\nA\r\n0\r\n\r\n56789\r\n1\r\nx\r\n0\r\n\r\n"
+                + "HTTP/1.1 201 \r\ntransfer-encoding: chunked\r\n\r\n"
+                + "A\r\n0\r\n\r\n56789\r\n1\r\nx\r\n0\r\n\r\n"
                 + "HTTP/1.1 503 \r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
             .getBytes(UTF_8);
     for (int step = 1; step <= stream.length; step++) {
