@@ -177,6 +177,10 @@ public final class RegistryAccess {
     return member.consensus.view().revision();
   }
 
+  public long compactRevision() {
+    return member.consensus.view().compactRevision();
+  }
+
   /** Returns the newest view, which may lag or not be whole. No permission is checked. */
   public CatalogueView view() {
     return member.catalogue.view();

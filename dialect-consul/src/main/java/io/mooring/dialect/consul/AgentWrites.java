@@ -9,6 +9,7 @@ import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -85,26 +86,39 @@ final class AgentWrites {
         .compose(
             found -> {
               InstanceName before = found.ids().services.get(sent.kept().id());
-              sent.checks().forEach(one -> refuseTaken(found.ids(), one.check().id(), before));
+              Future<?> taken = takeOver(call, found.ids(), sent.checks(), before);
               // First, since a repeated request would no longer find the old one.
               Future<?> left =
                   before == null || before.equals(name)
                       ? Future.succeededFuture()
                       : change(call, before, (draft, kept) -> null);
-              return left.compose(
-                  done ->
-                      registry.edit(
-                          context, name, stored -> sent.replace(name, stored, keepChecks)));
+              return Future.all(taken, left)
+                  .compose(
+                      done ->
+                          registry.edit(
+                              context, name, stored -> sent.replace(name, stored, keepChecks)));
             });
   }
 
-  /** A heartbeat names only its check, so two services of a node cannot share such an id. */
-  private static void refuseTaken(
-      AgentIndex.Ids ids, String checkId, @Nullable InstanceName owner) {
-    InstanceName holder = ids.checks.get(checkId);
-    if (holder != null && !holder.equals(owner)) {
-      throw Exchange.invalid("Another service of this node has the CheckID \"" + checkId + "\"");
+  /** A heartbeat names only its check, so a new check takes its id from any other service. */
+  private Future<?> takeOver(
+      Call call, AgentIndex.Ids ids, List<CheckDefinition> checks, @Nullable InstanceName owner) {
+    List<Future<?>> all = new ArrayList<>();
+    for (CheckDefinition sent : checks) {
+      String id = sent.check().id();
+      InstanceName holder = ids.checks.get(id);
+      if (holder != null && !holder.equals(owner)) {
+        all.add(change(call, holder, (draft, kept) -> without(id, draft, kept)));
+      }
     }
+    return Future.all(all);
+  }
+
+  /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
+  private static @Nullable Draft without(String checkId, Draft draft, Kept kept) {
+    HealthCheck lost = draft.check(checkId);
+    boolean watched = lost != null && (lost.ttlSeconds() > 0 || lost.probe() != null);
+    return watched && draft.checks().size() == 1 ? null : kept.into(draft.removeCheck(checkId));
   }
 
   private interface Update {
@@ -188,11 +202,8 @@ final class AgentWrites {
                 registry
                     .admit(call.context(), name, List.of(sent.check()))
                     .compose(admitted -> index.read(call.context(), AgentIndex.Node.of(call), true))
-                    .compose(
-                        found -> {
-                          refuseTaken(found.ids(), id, name);
-                          return change(call, name, add);
-                        }))
+                    .compose(found -> takeOver(call, found.ids(), List.of(sent), name))
+                    .compose(taken -> change(call, name, add)))
         .map(DONE);
   }
 

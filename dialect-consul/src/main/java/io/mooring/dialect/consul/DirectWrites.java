@@ -32,14 +32,12 @@ final class DirectWrites implements LocalClient.WatchListener {
   /** A new leader looks at most so many revisions back for writes without a mark. */
   private static final int MAX_REPLAYED = 10_000;
 
-  /** The directory is that of a deleted key; empty for a put. */
-  private record Write(long revision, String directory) {}
+  private record Write(long revision, String directory, boolean deleted) {}
 
   private final RegistryAccess registry;
   private final KvStore kv;
   private final Set<Write> pending = new LinkedHashSet<>();
   private final List<LocalClient.Watch> watches = new ArrayList<>();
-  private boolean replay = true;
   private boolean marking;
 
   DirectWrites(RegistryAccess registry, KvStore kv) {
@@ -52,12 +50,11 @@ final class DirectWrites implements LocalClient.WatchListener {
     if (!leading) {
       close();
       pending.clear();
-      replay = true;
     } else if (watches.isEmpty()) {
       CallContext root = registry.registrar().asRoot();
-      long now = registry.revision();
-      return kv.lastWrite(root, 0)
-          .map(marked -> 1 + (replay ? Math.max(marked, now - MAX_REPLAYED) : now))
+      long oldest = Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED);
+      return kv.lastDirectWrite(root)
+          .map(marked -> 1 + Math.max(marked, oldest))
           .compose(
               from ->
                   watch(root, DEFAULT_ROOT, from)
@@ -90,8 +87,7 @@ final class DirectWrites implements LocalClient.WatchListener {
         boolean deleted = event.getType() == Event.EventType.DELETE;
         pending.add(
             new Write(
-                event.getKv().getModRevision(),
-                deleted ? KvStore.directoryOf(key.toStringUtf8()) : ""));
+                event.getKv().getModRevision(), KvStore.directoryOf(key.toStringUtf8()), deleted));
       }
     }
     registry.loop().execute(this::markNext);
@@ -99,7 +95,6 @@ final class DirectWrites implements LocalClient.WatchListener {
 
   @Override
   public void onEnd(String refusal) {
-    replay = false; // the history is compacted
     registry.loop().execute(this::close);
   }
 
@@ -109,7 +104,8 @@ final class DirectWrites implements LocalClient.WatchListener {
     }
     marking = true;
     Write write = pending.iterator().next();
-    kv.markDirectWrite(registry.registrar().asRoot(), write.revision, write.directory)
+    kv.markDirectWrite(
+            registry.registrar().asRoot(), write.revision, write.directory, write.deleted)
         .andThen(ended -> marking = false)
         .onFailure(cause -> LOG.debug("a write of the KV has no mark yet", cause))
         .onSuccess(

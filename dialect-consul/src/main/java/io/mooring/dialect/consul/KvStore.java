@@ -12,6 +12,8 @@ import static io.mooring.dialect.consul.Txns.utf8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
@@ -43,11 +45,12 @@ import org.jspecify.annotations.Nullable;
  *   delay/KEY           on a lease: the lock delay
  *   deleted/DIRECTORY/  its revision is that of the last delete in that directory
  *   last-write          its revision is the index of whatever does not exist
+ *   last-direct-write   names the revision after which a new leader goes on marking
  * </pre>
  *
  * So the index of a prefix is the same on every member, and after any restart or compaction. Spring
- * refreshes an application whenever it differs. {@link DirectWrites} adds the last two for a write
- * through etcd's API.
+ * refreshes an application whenever it differs. {@link DirectWrites} adds the last three for a
+ * write through etcd's API.
  */
 final class KvStore {
 
@@ -55,6 +58,7 @@ final class KvStore {
   private static final String DELAY = Txns.OWN + "delay";
   private static final String DELETED = Txns.OWN + "deleted";
   static final String LAST_WRITE = Txns.OWN + "last-write";
+  private static final String LAST_DIRECT_WRITE = Txns.OWN + "last-direct-write";
   private static final int ATTEMPTS = 20;
 
   /** What is kept beside a value. The session is empty unless it is locked. */
@@ -248,33 +252,40 @@ final class KvStore {
         RequestOp.newBuilder().setRequestTxn(mark).build());
   }
 
-  /** Returns the revision of the last write with a mark, as of a revision; 0 stands for now. */
-  Future<Long> lastWrite(CallContext context, long revision) {
-    return txns.read(context, true, get(LAST_WRITE).setRevision(revision))
-        .map(found -> one(found, 0).getModRevision());
+  /** Returns the revision of the last write that {@link #markDirectWrite} has marked; or 0. */
+  Future<Long> lastDirectWrite(CallContext context) {
+    return txns.read(context, true, get(LAST_DIRECT_WRITE))
+        .map(
+            found ->
+                Txns.json(one(found, 0)).getValue("revision") instanceof Number marked
+                    ? marked.longValue()
+                    : 0L);
   }
 
-  /**
-   * Adds the marks for the write of a revision, unless that has brought its own.
-   *
-   * @param directory that of a deleted key; empty for a put
-   */
-  Future<?> markDirectWrite(CallContext context, long revision, String directory) {
-    return lastWrite(context, revision)
-        .recover(compacted -> lastWrite(context, 0))
-        .compose(
-            marked -> {
-              // A delete that has taken the marks, too, has emptied the store on purpose.
-              if (marked == revision || (marked == 0 && !directory.isEmpty())) {
-                return Future.succeededFuture();
-              }
-              TxnRequest.Builder txn = TxnRequest.newBuilder();
-              if (!directory.isEmpty()) {
-                txn.addSuccess(
-                    RequestOp.newBuilder().setRequestTxn(mark(directory, unchanged(directory, 0))));
-              }
-              return commit(context, txn);
-            });
+  /** Adds the marks for a write in a directory, unless its revision has brought them. */
+  Future<?> markDirectWrite(CallContext context, long revision, String directory, boolean deleted) {
+    // A store that has been emptied meanwhile stays empty.
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .addCompare(
+                deleted
+                    ? unchanged(LAST_WRITE, 0)
+                    : unchanged(directory, 0).setRangeEnd(Txns.end(directory)))
+            .addFailure(touch(LAST_WRITE))
+            .addFailure(
+                put(LAST_DIRECT_WRITE, utf8(JsonObject.of("revision", revision).encode()), 0));
+    if (deleted) {
+      txn.addFailure(
+          RequestOp.newBuilder().setRequestTxn(mark(directory, unchanged(directory, 0))));
+    }
+    return txns.read(context, true, get(LAST_WRITE).setRevision(revision))
+        .map(found -> one(found, 0).getModRevision() == revision)
+        .recover(
+            cause ->
+                cause instanceof EtcdException e && e.error() == EtcdError.COMPACTED
+                    ? Future.succeededFuture(false)
+                    : Future.failedFuture(cause))
+        .compose(marked -> marked ? Future.succeededFuture() : txns.run(context, txn));
   }
 
   private static String parentOf(String prefix) {

@@ -88,7 +88,7 @@ final class Peer {
   private enum Action {
     REGISTER("Register"),
     CANCEL("Cancel"),
-    /** A server that starts copies our overrides, and no registration removes them there. */
+    /** A server that starts copies our overrides, and no registration removes them. One follows. */
     DELETE_OVERRIDE("DeleteStatusOverride"),
     HEARTBEAT("Heartbeat");
 
@@ -164,7 +164,7 @@ final class Peer {
     }
     if (leading && round.isEmpty() && registry.unixMs() >= nextRoundMs) {
       nextRoundMs = registry.unixMs() + HEARTBEAT_MS;
-      roundAction = missed ? Action.REGISTER : Action.HEARTBEAT;
+      roundAction = missed ? Action.DELETE_OVERRIDE : Action.HEARTBEAT;
       missed = false;
       for (TreeCursor<Service> services = view.servicesIn(namespace); services.next(); ) {
         ServiceName service = services.value().fullName();
@@ -203,15 +203,16 @@ final class Peer {
     if (change.after() == null) {
       return Action.CANCEL; // also for an expiry, which Eureka's self-preservation would count
     }
-    boolean lifted = hasOverride(change.before()) && !hasOverride(change.after());
+    InstanceStatus before = overrideOf(change.before());
+    boolean lifted = before != InstanceStatus.UNKNOWN && before != overrideOf(change.after());
     return lifted || (waiting != null && waiting.action == Action.DELETE_OVERRIDE)
         ? Action.DELETE_OVERRIDE
         : Action.REGISTER;
   }
 
-  private static boolean hasOverride(@Nullable Instance instance) {
+  private static InstanceStatus overrideOf(@Nullable Instance instance) {
     Kept kept = Kept.of(instance);
-    return kept != null && kept.override() != InstanceStatus.UNKNOWN;
+    return kept == null ? InstanceStatus.UNKNOWN : kept.override();
   }
 
   private static boolean isFromPeer(Named named) {
@@ -326,7 +327,13 @@ final class Peer {
       if (item.action == Action.HEARTBEAT) {
         round.add(item.named.name());
       } else {
-        changes.putIfAbsent(item.named.name(), item);
+        changes.merge(
+            item.named.name(),
+            item,
+            (newer, lost) ->
+                newer.action == Action.REGISTER && lost.action == Action.DELETE_OVERRIDE
+                    ? new Item(lost.action, newer.named)
+                    : newer);
       }
     }
   }

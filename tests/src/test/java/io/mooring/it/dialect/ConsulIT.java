@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
+import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;
@@ -194,23 +195,35 @@ class ConsulIT {
   }
 
   @Test
-  void twoServicesOfANodeCannotShareTheIdOfACheck() {
-    String service = "{'Name':'%s','ID':'%s','Check':{'CheckID':'ttl','TTL':'30s'}}";
-    consul.put(REGISTER, service.formatted("pay", "a"));
-    consul.put(REGISTER, service.formatted("renamed", "a"));
-    consul.put(REGISTER, "{'Name':'pay','ID':'b'}");
+  void aCheckTakesItsIdFromAnotherServiceOfItsNode() {
+    String service = "{'Name':'pay','ID':'%s','Check':{'CheckID':'ttl','TTL':'30s'}}";
+    consul.put(REGISTER, service.formatted("crashed"));
+    other.put(REGISTER, service.formatted("a"));
+    consul.put("agent/check/pass/ttl", "");
+    assertThat(consul.ids("health/service/pay")).containsExactly("a");
 
-    assertThat(other.send("PUT " + REGISTER, service.formatted("pay", "b")).body())
-        .contains("has the CheckID");
-    assertThat(
-            other
-                .send("PUT agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'9s'}")
-                .body())
-        .contains("has the CheckID");
-    other.put("agent/check/register", "{'Name':'own','ServiceID':'b','TTL':'9s'}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'b'}");
+    other.put("agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'9s'}");
     assertThat(consul.ids("health/service/pay?passing")).isEmpty();
-    other.put("agent/check/deregister/own", "");
+    other.put("agent/check/deregister/ttl", "");
     assertThat(consul.ids("health/service/pay?passing")).containsExactly("b");
+  }
+
+  @Test
+  void aNewLeaderMarksTheDirectWritesBeforeItsFirstLook() {
+    consul.put("kv/app/old", "1");
+    consul.put("kv/app/new", "1");
+    cluster.compact();
+    long before = consul.index("kv/app/?recurse");
+    ClusterMember leader = cluster.leader();
+    leader.stop();
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      client.blocking().delete("/consul/kv/app/old");
+      consul.put("kv/other/a", "1");
+      await().until(() -> other.index("kv/app/?recurse") > before);
+    } finally {
+      leader.restart();
+    }
   }
 
   @Test
