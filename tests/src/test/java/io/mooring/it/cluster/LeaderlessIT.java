@@ -109,6 +109,7 @@ class LeaderlessIT {
 
   /** Followers drop a dead leader at once, which must not show as "no leader". */
   @Test
+  @Tag("alone") // the election must be short
   void callsThatRequireALeaderSurviveItsCrash() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("memory"), 3)) {
       int old = cluster.awaitLeader();
