@@ -85,6 +85,7 @@ class ImportIT {
         move.awaitOutput(FOLLOWS);
         load.change(CHANGES);
         first.kill9();
+        move.awaitOutput("waiting: "); // a call outlasts a quick restart, and nothing is printed
       }
       try (ServerProcess second = ServerProcess.mooring(data, port)) {
         move.awaitOutput("connected again");
