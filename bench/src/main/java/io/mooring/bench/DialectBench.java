@@ -165,7 +165,7 @@ final class DialectBench implements Workload {
             calls.repeat(
                 LANES,
                 i -> i < instances,
-                i -> calls.expect(protocol.register(port, i, TTL_SECONDS), true)));
+                i -> calls.expect(protocol.register(port, i, TTL_SECONDS))));
     for (int i = 0;
         i < instances;
         i += protocol == OtherRegistry.EUREKA ? instances : OtherRegistry.PER_SERVICE) {
@@ -181,11 +181,7 @@ final class DialectBench implements Workload {
       throws IOException {
     for (int attempt = 0; attempt < READY_ATTEMPTS; attempt++) {
       if (calls.run(
-          () ->
-              calls
-                  .expect(call, true)
-                  .map(reply -> reply.body() != null && wanted.test(reply.body()))
-                  .otherwise(false))) {
+          () -> calls.expect(call).map(reply -> wanted.test(reply.body())).otherwise(false))) {
         return;
       }
       calls.run(() -> calls.delay(POLL_MS));
@@ -234,10 +230,10 @@ final class DialectBench implements Workload {
     int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
     Call list = protocol.list(server.port, number);
     try (Http1Connections connections = new Http1Connections(server.port)) {
-      calls.run(() -> calls.expect(protocol.register(server.port, number, TTL_SECONDS), true));
+      calls.run(() -> calls.expect(protocol.register(server.port, number, TTL_SECONDS)));
       for (int round = -WAKE_WARM_UPS; round < options.rounds(); round++) {
         progress.step("consul: %,d blocking queries, %s".formatted(queries, server.name));
-        String index = calls.run(() -> calls.expect(list, true)).index();
+        String index = calls.run(() -> calls.expect(list)).index();
         byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index);
         for (int i = 0; i < queries; i++) {
           connections.send(query);
@@ -247,7 +243,7 @@ final class DialectBench implements Workload {
         }
         Call change = protocol.register(server.port, number, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
-        Future<Reply> changed = calls.start(() -> calls.expect(change, true));
+        Future<Reply> changed = calls.start(() -> calls.expect(change));
         while (connections.waiting() > 0) {
           connections.receive();
         }

@@ -104,16 +104,14 @@ final class EurekaFaultsBench implements Workload {
     HttpCalls.await(renewals);
     long privateKib = ProcessUsage.of(cluster.target.processes()).privateKib();
     Buffer list =
-        calls
-            .run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0), true))
-            .body();
+        calls.run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0))).body();
     return List.of(
         new Metric("Registration", "of all instances", Unit.MICROSECONDS, false)
             .add(target, registerUs),
         new Metric("Heartbeats answered with 404", "", Unit.COUNT, false)
             .add(target, unknown.get()),
         new Metric("Missing in the end", "from the whole list", Unit.COUNT, false)
-            .add(target, instances - (list == null ? 0 : EUREKA.count(list))),
+            .add(target, instances - EUREKA.count(list)),
         new Metric("Memory", "of the two that are left, without files", Unit.BYTES, false)
             .add(target, privateKib * 1024.0));
   }
@@ -137,7 +135,7 @@ final class EurekaFaultsBench implements Workload {
   /** Tries one member after the other, as Eureka's client does. */
   private Future<Integer> anywhere(HttpCalls calls, int turn, IntFunction<HttpCalls.Call> call) {
     return calls
-        .send(call.apply(ports.get(turn % MEMBERS)), true)
+        .send(call.apply(ports.get(turn % MEMBERS)))
         .map(HttpCalls.Reply::status)
         .otherwise(0)
         .compose(

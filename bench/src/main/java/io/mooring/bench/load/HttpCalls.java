@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Requests to one server over HTTP/1.1, from one event loop. */
 public final class HttpCalls implements AutoCloseable {
@@ -33,9 +32,8 @@ public final class HttpCalls implements AutoCloseable {
    * A reply.
    *
    * @param index the header {@code X-Consul-Index}; may be empty
-   * @param body null if only its length was kept
    */
-  public record Reply(int status, String index, long bytes, @Nullable Buffer body) {}
+  public record Reply(int status, String index, Buffer body) {}
 
   /**
    * A request.
@@ -59,8 +57,8 @@ public final class HttpCalls implements AutoCloseable {
             .build();
   }
 
-  /** Sends a request to a port on loopback. A body that is not kept may come compressed. */
-  public Future<Reply> send(Call call, boolean keepBody) {
+  /** Sends a request to a port on loopback. */
+  public Future<Reply> send(Call call) {
     RequestOptions options =
         new RequestOptions()
             .setMethod(call.method)
@@ -70,30 +68,18 @@ public final class HttpCalls implements AutoCloseable {
             .setIdleTimeout(CALL_TIMEOUT_MS)
             .putHeader("Accept", "application/json")
             .putHeader("Content-Type", "application/json");
-    if (!keepBody) {
-      options.putHeader("Accept-Encoding", "gzip");
-    }
     return http.request(options)
-        .compose(request -> request.send(call.json).compose(response -> read(response, keepBody)));
+        .compose(request -> request.send(call.json).compose(HttpCalls::read));
   }
 
-  private static Future<Reply> read(HttpClientResponse response, boolean keepBody) {
+  private static Future<Reply> read(HttpClientResponse response) {
     String index = Objects.requireNonNullElse(response.getHeader("X-Consul-Index"), "");
-    if (keepBody) {
-      return response
-          .body()
-          .map(body -> new Reply(response.statusCode(), index, body.length(), body));
-    }
-    long[] bytes = {0};
-    return response
-        .handler(part -> bytes[0] += part.length())
-        .end()
-        .map(ended -> new Reply(response.statusCode(), index, bytes[0], null));
+    return response.body().map(body -> new Reply(response.statusCode(), index, body));
   }
 
   /** Like {@link #send}, but fails unless the status is one of success. */
-  public Future<Reply> expect(Call call, boolean keepBody) {
-    return send(call, keepBody)
+  public Future<Reply> expect(Call call) {
+    return send(call)
         .compose(
             reply ->
                 reply.status / 100 == 2
