@@ -54,7 +54,6 @@ final class Client {
   private long lastRevision = 1;
   private int written;
   private boolean stopped;
-  private boolean open;
 
   /**
    * Creates a client.
@@ -85,16 +84,10 @@ final class Client {
     stopped = true;
   }
 
-  /** Returns whether the client waits for an answer. */
-  boolean isOpen() {
-    return open;
-  }
-
   private void next() {
     if (stopped) {
       return;
     }
-    open = true;
     int dice = random.nextInt(100);
     if (reader) {
       server = world.anyMember();
@@ -123,7 +116,6 @@ final class Client {
   }
 
   private void ended(Operation operation) {
-    open = false;
     history.add(operation);
     world.trace.answer(
         () -> operation.describe(0),

@@ -56,7 +56,7 @@ final class OutageCheck {
     }
     world.run(RENEWAL_NS);
     if (instances.size() < INSTANCES) {
-      return; // the cluster is too slow to answer within a renewal interval
+      return; // the cluster is too slow to answer within a renewal interval; the leases expire
     }
     renewRegularly();
     term = world.reference.last().term();

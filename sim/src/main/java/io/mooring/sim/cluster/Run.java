@@ -31,6 +31,9 @@ final class Run {
   /** Time limit for each step of the recovery after the faults have ended. */
   private static final long CONVERGE_NS = 60 * Settings.SECOND;
 
+  /** How long clients continue after the faults have ended. */
+  static final long CALM_LOAD_NS = 5 * Settings.SECOND;
+
   private final World world;
   private Report verdicts = new Report();
 
@@ -52,7 +55,7 @@ final class Run {
       Map<String, Integer> counts,
       Map<String, Integer> faults) {}
 
-  private Run(World world) {
+  Run(World world) {
     this.world = world;
   }
 
@@ -138,6 +141,11 @@ final class Run {
     world.operator.start();
     world.injector.start();
     world.run(lengthNs);
+    return finish();
+  }
+
+  /** Ends the faults and the load, checks the history, and restarts all members. */
+  Result finish() {
     heal();
     judge();
     end();
@@ -158,27 +166,31 @@ final class Run {
     world.permissions.stop();
     world.leaseHolder.stop();
     world.followers.forEach(WatchingClient::stay);
-    world.run(5 * Settings.SECOND);
+    world.run(CALM_LOAD_NS);
     world.longLeaseHolder.stop();
     world.registry.stop();
     world.clients.forEach(Client::stop);
-    world.await(
-        "every call ends", CONVERGE_NS, () -> world.clients.stream().noneMatch(Client::isOpen));
-    world.await("members come and go", CONVERGE_NS, world.operator::settled);
-    world.await("leases end", CONVERGE_NS, world.leases::allGone);
-    world.await("members agree", CONVERGE_NS, this::agreed);
+    settle();
     if (world.settings.guard() != Settings.Guard.OFF) {
       new OutageCheck(world).run();
-      world.await("members agree", CONVERGE_NS, this::agreed);
+      settle();
     }
-    CommittedLog log = new CommittedLog(world.reference.changes());
-    world.await("followers hear all", CONVERGE_NS, () -> heardAll(log));
+    // Time stands still from here to judge(), which reports a watcher that still lags as P11.
+    world.runUntil(CONVERGE_NS, this::watchersCaughtUp);
     for (Member member : world.members()) {
       Incarnation life = life(member);
       world.reference.content(member.id, life.apply.view());
       boolean leads = life.raft.status().leaderId() == member.id;
       that(leads || !world.network.sends(member), member + " sends a state and does not lead");
     }
+  }
+
+  /** Waits for all that clients have begun. Calls come first, since one may grant a lease. */
+  private void settle() {
+    world.await("every call ends", CONVERGE_NS, world.transport::isIdle);
+    world.await("members come and go", CONVERGE_NS, world.operator::settled);
+    world.await("leases end", CONVERGE_NS, world.leases::allGone);
+    world.await("members agree", CONVERGE_NS, this::agreed);
   }
 
   private boolean agreed() {
@@ -188,15 +200,10 @@ final class Run {
         .allMatch(life -> life != null && life.serving && life.apply.view().appliedIndex() == last);
   }
 
-  private boolean heardAll(CommittedLog log) {
-    return world.followers.stream()
-        .allMatch(
-            follower ->
-                log.changes().stream()
-                    .noneMatch(
-                        change ->
-                            change.key().startsWith(follower.prefix())
-                                && change.revision() > follower.lastRevision()));
+  /** The log may grow at any time: the write of a call that has timed out can still commit. */
+  private boolean watchersCaughtUp() {
+    List<Change> committed = world.reference.changes();
+    return world.followers.stream().allMatch(follower -> follower.hasReceived(committed));
   }
 
   private static Incarnation life(@Nullable Member member) {

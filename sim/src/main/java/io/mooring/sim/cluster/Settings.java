@@ -85,11 +85,20 @@ record Settings(
 
   /** Returns settings without faults. */
   static Settings calm() {
-    return calm(1 << 20);
+    return calm(Guard.OFF);
+  }
+
+  /** Returns settings without faults, with the given expiry guard. */
+  static Settings calm(Guard guard) {
+    return calm(1 << 20, guard);
   }
 
   /** Returns settings without faults, with the given {@code retainedBytes}. */
   static Settings calm(long retainedBytes) {
+    return calm(retainedBytes, Guard.OFF);
+  }
+
+  private static Settings calm(long retainedBytes, Guard guard) {
     return new Settings(
         3,
         1 << 20,
@@ -115,7 +124,7 @@ record Settings(
         true,
         false,
         false,
-        Guard.OFF);
+        guard);
   }
 
   /**

@@ -32,6 +32,8 @@ final class Transport {
 
   boolean calm;
 
+  private int openCalls;
+
   /**
    * The result of a request.
    *
@@ -53,6 +55,11 @@ final class Transport {
     this.loop = world.scheduler.loop("clients");
   }
 
+  /** Returns whether every call has been answered or has timed out. */
+  boolean isIdle() {
+    return openCalls == 0;
+  }
+
   /**
    * Sends a request to a member once and passes the answer to {@code done} on the clients' loop.
    */
@@ -70,6 +77,7 @@ final class Transport {
   /** Sends a request to a member once; its answer needs no parsing. */
   <R> void ask(
       Member to, BiFunction<Incarnation, CallContext, Future<R>> ask, Consumer<Answer<R>> done) {
+    openCalls++;
     Once<R> once = new Once<>(done);
     loop.timer(TIMEOUT_NS, () -> once.settle(new Answer<>(Outcome.UNKNOWN, null)));
     pass(
@@ -137,7 +145,7 @@ final class Transport {
     };
   }
 
-  private static final class Once<R> {
+  private final class Once<R> {
     private final Consumer<Answer<R>> done;
     private boolean settled;
 
@@ -148,6 +156,7 @@ final class Transport {
     void settle(Answer<R> answer) {
       if (!settled) {
         settled = true;
+        openCalls--;
         done.accept(answer);
       }
     }

@@ -102,12 +102,10 @@ final class WatchingClient {
     }
   }
 
-  long lastRevision() {
-    return lastRevision;
-  }
-
-  String prefix() {
-    return prefix;
+  /** Returns whether the client has reached the last of the changes that match its prefix. */
+  boolean hasReceived(List<Change> changes) {
+    return changes.stream()
+        .noneMatch(change -> change.revision() > lastRevision && change.key().startsWith(prefix));
   }
 
   private void heard(Stream from, WatchResponse response) {

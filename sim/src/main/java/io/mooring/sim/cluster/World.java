@@ -220,9 +220,14 @@ final class World implements AutoCloseable {
    * Advances the time until a condition holds; fails if that takes longer than {@code atMostNs}.
    */
   void await(String what, long atMostNs, BooleanSupplier condition) {
+    runUntil(atMostNs, condition);
+    that(condition.getAsBoolean(), () -> "P23 it took too long: " + what + "; " + standings());
+  }
+
+  /** Advances the time until a condition holds, or until {@code atMostNs} have passed. */
+  void runUntil(long atMostNs, BooleanSupplier condition) {
     long untilNs = nowNs() + atMostNs;
-    while (!condition.getAsBoolean()) {
-      that(nowNs() < untilNs, "P23 it took too long: " + what + "; " + standings());
+    while (!condition.getAsBoolean() && nowNs() < untilNs) {
       run(10 * Settings.MS);
     }
   }
