@@ -322,6 +322,19 @@ final class FaultInjector {
     }
   }
 
+  /** Lets a member with a small heap lag once, and sends it a delete that it must refuse. */
+  void serves(Incarnation life) {
+    if (!over && world.settings.hangs() && life.capacity.limitsDeletes()) {
+      loop.timer(
+          random.nextLong(5 * Settings.SECOND),
+          () -> {
+            if (!over && life.member.life() == life) {
+              new LaggingDelete(life).start();
+            }
+          });
+    }
+  }
+
   /** Offers a member the same snapshot again later, as a sender does that got no answer. */
   void installed(Incarnation life, Message.InstallSnapshot snapshot) {
     life.peerLoop.timer(

@@ -338,6 +338,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     capacity.measure();
     corruption.start();
     pinExpiry.start();
+    world.injector.serves(this);
   }
 
   /** Reads a part of a snapshot after a random time, so that its ranges overtake each other. */

@@ -69,16 +69,16 @@ final class LeaseHolder {
             .setPrevKv(true)
             .build();
     long committed = world.reference.revision();
-    AtomicBoolean smallHeap = new AtomicBoolean();
+    AtomicBoolean limited = new AtomicBoolean();
     world.transport.call(
         world.anyMember(),
         (life, context) -> {
-          smallHeap.set(life.capacity.smallHeap);
+          limited.set(life.capacity.limitsDeletes());
           return life.kv.deleteRange(context, request);
         },
         DeleteRangeResponse.parser(),
         answer -> {
-          if (answer.ok() && smallHeap.get()) {
+          if (answer.ok() && limited.get()) {
             checkFitted(answer.get(), committed);
           }
         });
@@ -89,10 +89,8 @@ final class LeaseHolder {
   private void checkFitted(DeleteRangeResponse deleted, long committed) {
     long keys =
         deleted.getPrevKvsList().stream().filter(old -> old.getModRevision() <= committed).count();
-    boolean onDisk =
-        world.settings.engine() != EngineKind.MEMORY && world.settings.engine() != null;
     ReferenceStore.that(
-        !onDisk || keys <= SimulatedCapacity.SMALL_HEAP_KEYS,
+        keys <= SimulatedCapacity.SMALL_HEAP_KEYS,
         "M16 a small heap admitted the delete of " + keys + " keys");
   }
 

@@ -14,10 +14,10 @@ final class SimulatedCapacity {
   /** Keys of {@link LeaseHolder} that a small heap can delete at once. */
   static final int SMALL_HEAP_KEYS = 3;
 
-  private static final long SMALL_HEAP_BYTES = 9_000;
+  static final int SMALL_HEAP_BYTES = 9_000;
 
   final ClusterCapacity cluster;
-  final boolean smallHeap;
+  private final boolean smallHeap;
   private final Incarnation life;
   private final Loop loop;
 
@@ -27,6 +27,11 @@ final class SimulatedCapacity {
     smallHeap = life.member.random.nextInt(4) == 0;
     long heapBytes = smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
     cluster = new ClusterCapacity(life.member.id, heapBytes, life.apply::view);
+  }
+
+  /** Returns whether the heap is small and the engine on disk; one in memory admits any delete. */
+  boolean limitsDeletes() {
+    return smallHeap && life.member.engine != EngineKind.MEMORY;
   }
 
   /** Measures the disk, reports to a random member, and does so again after a while. */

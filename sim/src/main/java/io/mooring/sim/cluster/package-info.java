@@ -26,6 +26,7 @@
  *   LeaseHolder      grants, renews and revokes short leases
  *   LongLeaseHolder  renews long leases while leadership is transferred
  *   Registry         registers instances that lose their network together, for the expiry guard
+ *   LaggingDelete    sends a lagging member a delete that exceeds its heap
  *   Operator         compacts, transfers leadership, and changes the membership
  *
  *   ReferenceStore   applies each committed entry and compares all members with the result

@@ -50,6 +50,7 @@ class ClusterSimTest {
           "installed",
           "compaction",
           "large delete",
+          "delete at a lagging member",
           "lost",
           "doubled",
           "power loss",

@@ -44,6 +44,12 @@ enum Mutant {
       "service.KvService",
       "return serializable ?",
       "return serializable || context.loop() != null ?"),
+  STALE_ADMISSION(
+      "a member that lags admits a delete by the keys that it has",
+      "M16",
+      "admission.Admission",
+      "return command.hasExpireLeases()\n? candidate.judge(",
+      "return command != null\n? candidate.judge("),
 
   // Votes and commits.
 

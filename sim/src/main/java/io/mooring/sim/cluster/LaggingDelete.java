@@ -1,0 +1,82 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.sim.Calls;
+import io.mooring.sim.KeySpace;
+
+/**
+ * Asks a member with a small heap to delete keys that it has not applied yet. The keys together are
+ * larger than its heap, so it must catch up and refuse the delete (M16). A member that judged by
+ * its own state would see an empty range, and admit it.
+ */
+final class LaggingDelete {
+
+  private static final int KEYS = 4;
+  private static final String PADDING = "-".repeat(SimulatedCapacity.SMALL_HEAP_BYTES / KEYS);
+
+  /** Long enough for the puts, and short enough that the delete is answered before its timeout. */
+  private static final long LAG_NS = Settings.SECOND;
+
+  private final World world;
+  private final Incarnation lagging;
+  private final String prefix;
+  private int acknowledged;
+
+  LaggingDelete(Incarnation lagging) {
+    this.world = lagging.world;
+    this.lagging = lagging;
+    this.prefix = "lagging/" + world.nowNs() + "/";
+  }
+
+  /** Lets the member's engine hang, and meanwhile writes the keys through another member. */
+  void start() {
+    world.fault("hung disk");
+    world.trace.note(
+        "engine disk of member %d hangs for %d ms", lagging.member.id, LAG_NS / Settings.MS);
+    lagging.hangEngine(LAG_NS);
+    world.members().stream()
+        .filter(member -> member != lagging.member && member.up())
+        .findFirst()
+        .ifPresent(this::putKeys);
+  }
+
+  private void putKeys(Member through) {
+    for (int i = 0; i < KEYS; i++) {
+      PutRequest request = Calls.put(prefix + i + PADDING, "value", false);
+      world.transport.call(
+          through,
+          (life, context) -> life.kv.put(context, request),
+          PutResponse.parser(),
+          answer -> {
+            acknowledged += answer.ok() ? 1 : 0;
+            if (acknowledged == KEYS) {
+              deleteKeys();
+            }
+          });
+    }
+  }
+
+  private void deleteKeys() {
+    DeleteRangeRequest request =
+        DeleteRangeRequest.newBuilder()
+            .setKey(KeySpace.bytes(prefix))
+            .setRangeEnd(KeySpace.endOf(prefix))
+            .build();
+    world.count("delete at a lagging member");
+    world.transport.call(
+        lagging.member,
+        (life, context) -> life.kv.deleteRange(context, request),
+        DeleteRangeResponse.parser(),
+        answer -> {
+          boolean restarted = lagging.member.life() != lagging; // perhaps with a larger heap
+          that(
+              !answer.ok() || restarted,
+              () -> "M16 " + lagging.member + " admitted a delete that exceeds its heap");
+        });
+  }
+}
