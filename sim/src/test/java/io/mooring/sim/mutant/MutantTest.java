@@ -2,6 +2,7 @@ package io.mooring.sim.mutant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.testing.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -15,10 +16,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The simulator finds planted bugs. A bug that it does not find could be in the program, too. */
 class MutantTest {
 
-  /** Every bug must be found with so many seeds, whichever seed is the first. */
-  private static final int MOST_SEEDS = 500;
-
-  private static final int SHARES = 16;
+  /** A bug must be found with so many seeds. The one of the short form is common. */
+  private static final int MOST_SEEDS = Volume.of(10, 500);
 
   @TempDir Path directory;
 
@@ -35,16 +34,6 @@ class MutantTest {
     assertThat(mutant.source()).isNotEmpty();
   }
 
-  /** Bugs that the first seeds find. */
-  @ParameterizedTest
-  @EnumSource(value = Mutant.class, names = "READ_WITHOUT_QUORUM")
-  void theFirstSeedsFindCommonBugs(Mutant mutant) throws Exception {
-    MutatedProgram.Verdict verdict = simulate(mutant, 10);
-    assertThat(verdict.runs())
-        .as("seeds until %s is found. %s", mutant, verdict.problem())
-        .isPositive();
-  }
-
   @Test
   @Tag("long")
   void aFailureSaysWhatHappenedAndHowToRepeatIt() throws Exception {
@@ -54,19 +43,14 @@ class MutantTest {
         .containsPattern("Repeat it: ./mooring sim --seed \\d+ --seeds 1 --seconds 15\\n$");
   }
 
-  /** All bugs, or with {@code -Dmutants.commit=HASH} the share of them that the commit selects. */
-  static Stream<Mutant> selected() {
-    String commit = System.getProperty("mutants.commit");
-    return Stream.of(Mutant.values())
-        .filter(
-            mutant ->
-                commit == null
-                    || mutant.ordinal() % SHARES == Math.floorMod(commit.hashCode(), SHARES));
+  /** All bugs, or only the first with {@code -Dvolume=short}. */
+  static Stream<Mutant> planted() {
+    return Stream.of(Mutant.values()).limit(Volume.of(1, Mutant.values().length));
   }
 
-  @Tag("long")
+  @Tag("sized")
   @ParameterizedTest
-  @MethodSource("selected")
+  @MethodSource("planted")
   void everyBugIsFound(Mutant mutant) throws Exception {
     MutatedProgram.Verdict verdict = simulate(mutant, MOST_SEEDS);
     assertThat(verdict.runs())
