@@ -8,6 +8,7 @@ import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Limits;
+import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;

@@ -8,6 +8,7 @@ import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Instance.Registration;
 import io.mooring.client.internal.ControlValue;
+import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

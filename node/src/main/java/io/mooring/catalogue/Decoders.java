@@ -8,6 +8,8 @@ import static io.mooring.client.internal.JsonFields.field;
 
 import io.mooring.catalogue.Instance.Registration;
 import io.mooring.client.internal.ControlValue;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -6,6 +6,8 @@ import io.mooring.base.Limits;
 import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Collection;

@@ -5,6 +5,7 @@ import static io.mooring.client.internal.JsonFields.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.catalogue.Instance.Registration;
+import io.mooring.config.catalogue.Layout;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -4,6 +4,7 @@ import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.config.catalogue.Layout;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;

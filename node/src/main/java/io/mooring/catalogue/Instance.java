@@ -1,6 +1,8 @@
 package io.mooring.catalogue;
 
 import io.mooring.base.Check;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.List;

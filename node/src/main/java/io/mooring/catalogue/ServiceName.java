@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.client.internal.Namespace;
+import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
 
 /** The name of a service, which is unique within its namespace. */
@@ -34,5 +35,10 @@ public record ServiceName(Namespace namespace, String name) {
     return !text.isEmpty()
         && text.chars().noneMatch(c -> c == '/' || Character.isISOControl(c))
         && UTF_8.newEncoder().canEncode(text);
+  }
+
+  /** Returns the prefix of those keys of a source that may belong to this service. */
+  public String prefixIn(Source source) {
+    return namespace.root() + KeyNames.prefixOf(source, name);
   }
 }

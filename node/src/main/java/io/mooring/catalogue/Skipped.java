@@ -1,5 +1,7 @@
 package io.mooring.catalogue;
 
+import io.mooring.config.catalogue.Source;
+
 /**
  * A key under a followed prefix whose name or value does not decode.
  *

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.client.internal.Namespace;
+import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.Comparator;
 import java.util.List;

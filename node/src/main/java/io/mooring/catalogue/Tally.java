@@ -1,5 +1,6 @@
 package io.mooring.catalogue;
 
+import io.mooring.config.catalogue.Layout;
 import java.util.List;
 
 /** Counts instances by status and by framework. That of a {@link Service} never changes. */

@@ -2,9 +2,9 @@ package io.mooring.config;
 
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
-import io.mooring.catalogue.Layout;
-import io.mooring.catalogue.Source;
 import io.mooring.client.internal.Namespace;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
-import io.mooring.catalogue.Layout;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.Source;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.client.internal.Namespace;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.auth.Authorizer;
@@ -135,7 +135,7 @@ public final class ServiceWatchers {
     List<String> prefixes =
         sources.stream()
             .filter(source -> source.isIn(service.namespace()) && source.layout() != Layout.SKYDNS)
-            .map(source -> source.prefixOf(service))
+            .map(service::prefixIn)
             .filter(text -> reader.mayRead(prefix(text)))
             .toList();
     if (prefixes.isEmpty()) {

@@ -203,7 +203,7 @@ final class ClientApi {
     if (http.gateway()) {
       new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
     }
-    CatalogueService access = services.catalogueService(hub, own);
+    CatalogueService access = registry.catalogueService(hub, own);
     new CatalogueRoutes(
             loop,
             own.access(),

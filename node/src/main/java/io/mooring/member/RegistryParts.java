@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.auth.Logins;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.config.DialectSettings;
 import io.mooring.console.HeldLeases;
 import io.mooring.dialect.Dialect;
@@ -10,6 +11,7 @@ import io.mooring.dialect.DialectListener;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
+import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.CheckMeter;
 import io.mooring.health.ProbePolicy;
@@ -68,7 +70,7 @@ final class RegistryParts {
             core.info().memberId(), core.raft(), core.raft().links(), inquiries);
     this.verticle =
         new RegistryVerticle(
-            new RegistryVerticle.Parts(cluster, catalogue, policy, services::registrar, meter));
+            new RegistryVerticle.Parts(cluster, catalogue, policy, this::registrar, meter));
     CatalogueMetrics.register(core.metrics(), catalogue, streams::get);
     CatalogueMetrics.registerChecks(core.metrics(), meter);
     core.config().dialects().forEach(one -> dialects.put(one, Dialect.named(one.name()).open(one)));
@@ -85,6 +87,28 @@ final class RegistryParts {
     return logins;
   }
 
+  /** Creates what the catalogue's API needs on the loop of a hub. */
+  CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services own) {
+    return new CatalogueService(
+        core.info(),
+        core.raft(),
+        own.access(),
+        services.localClient(hub, own),
+        services.leaseClient(hub.loop()));
+  }
+
+  /** Creates the registrar of a loop, with services of its own. */
+  private InstanceRegistrar registrar(Loop loop) {
+    ServiceFactory.Core own = services.core(loop);
+    return new InstanceRegistrar(
+        loop,
+        core.raft(),
+        own.access(),
+        services.localClient(own),
+        services.leaseClient(loop),
+        services.minTtlSeconds());
+  }
+
   /** Builds what serves the JSON API on a client loop. */
   CatalogueRoutes.Handlers handlers(
       VertxLoop loop,
@@ -96,7 +120,7 @@ final class RegistryParts {
         new CatalogueApi(
             loop, new CatalogueApi.Shared(catalogue, readers, held::ask, streams), service, calls),
         new Controls(loop, catalogue, service),
-        new Registrations(loop, catalogue, service, services.registrar(loop), policy));
+        new Registrations(loop, catalogue, service, registrar(loop), policy));
   }
 
   /** Builds what serves the protocols of other registries on a client loop, by their names. */
@@ -120,8 +144,8 @@ final class RegistryParts {
                       policy,
                       readers,
                       core.loops().connections()::maxConnections),
-                  services.catalogueService(hub, own),
-                  services.registrar(loop),
+                  catalogueService(hub, own),
+                  registrar(loop),
                   new StoreAccess(own.access(), services.localClient(hub, own), own.lease()));
           listeners.put(
               settings.name(),

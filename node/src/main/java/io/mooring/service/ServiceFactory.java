@@ -8,8 +8,6 @@ import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.Tokens;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.MemberInfo;
-import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.diagnostics.Probes;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Loop;
@@ -190,7 +188,7 @@ public final class ServiceFactory {
             access,
             proposer,
             admission,
-            new LeaseClient(loop, leaderRouter, cluster.leases()),
+            leaseClient(loop),
             leases,
             new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))));
   }
@@ -207,26 +205,19 @@ public final class ServiceFactory {
         administration.scans());
   }
 
-  /** Creates what the catalogue's API needs on the loop of a hub. */
-  public CatalogueService catalogueService(WatchHub hub, Services services) {
-    return new CatalogueService(
-        member,
-        consensus,
-        services.access(),
-        localClient(hub, services),
-        new LeaseClient(hub.loop(), leaderRouter, cluster.leases()));
+  /** Creates the way of a loop to the leader's leases. */
+  public LeaseClient leaseClient(Loop loop) {
+    return new LeaseClient(loop, leaderRouter, cluster.leases());
   }
 
-  /** Creates the registrar of a loop, with services of its own. */
-  public InstanceRegistrar registrar(Loop loop) {
-    Core core = core(loop);
-    return new InstanceRegistrar(
-        loop,
-        consensus,
-        core.access(),
-        localClient(null, core.access(), core.kv(), core.lease()),
-        new LeaseClient(loop, leaderRouter, cluster.leases()),
-        settings.minTtlSeconds());
+  /** Returns the shortest TTL that a lease is granted. */
+  public long minTtlSeconds() {
+    return settings.minTtlSeconds();
+  }
+
+  /** Creates a client of the services for keys and leases, which cannot watch. */
+  public LocalClient localClient(Core core) {
+    return localClient(null, core.access(), core.kv(), core.lease());
   }
 
   /** Creates a client of the services on the loop of a hub. */

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.base.Limits;
 import io.mooring.client.internal.ControlValue;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
 import java.lang.management.ManagementFactory;
 import java.util.Map;

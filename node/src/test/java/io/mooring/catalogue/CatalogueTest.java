@@ -12,6 +12,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.apply.EventBatch;
+import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;

@@ -2,6 +2,8 @@ package io.mooring.catalogue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.config.catalogue.Layout;
+import io.mooring.config.catalogue.Source;
 import io.mooring.testing.Sources;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

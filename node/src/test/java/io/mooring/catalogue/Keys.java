@@ -3,6 +3,7 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;

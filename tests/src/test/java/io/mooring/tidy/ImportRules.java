@@ -60,6 +60,7 @@ final class ImportRules {
       admission   auth   backup   background   watch
       config   read
       catalogue
+      config.catalogue
       lease   snapshot
 
       # replicating

@@ -3,7 +3,6 @@ package io.mooring.cli.inspect;
 import io.mooring.catalogue.CatalogueIndex;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.Source;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
@@ -12,6 +11,7 @@ import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.Namespace;
+import io.mooring.config.catalogue.Source;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +44,7 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
       String prefix =
           service == null
               ? namespace.root() + source.prefix()
-              : source.prefixOf(new ServiceName(namespace, service));
+              : new ServiceName(namespace, service).prefixIn(source);
       try {
         revision = read(cluster.client().blocking(), KeyRange.prefix(prefix), revision, index);
       } catch (MooringException e) {

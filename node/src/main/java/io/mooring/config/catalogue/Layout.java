@@ -1,4 +1,4 @@
-package io.mooring.catalogue;
+package io.mooring.config.catalogue;
 
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.mooring.catalogue;
+package io.mooring.config.catalogue;
 
 import io.mooring.client.internal.Namespace;
 import java.util.List;
@@ -38,16 +38,11 @@ public record Source(Layout layout, String prefix) {
     return namespace.isDefault() || prefix.startsWith("/");
   }
 
-  /** Returns the prefix of those of its keys that may belong to a service. */
-  public String prefixOf(ServiceName service) {
-    return service.namespace().root() + KeyNames.prefixOf(this, service.name());
-  }
-
   /**
    * Returns whether instances are known by their address, and not by the end of their key. That of
    * Dubbo has the time of its start, and that of go-zero its lease, so a drain would not last.
    */
-  boolean idIsAddress() {
+  public boolean idIsAddress() {
     return layout == Layout.DUBBO || layout == Layout.GO_ZERO;
   }
 }
