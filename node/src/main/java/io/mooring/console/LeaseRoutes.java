@@ -6,7 +6,7 @@ import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
-import io.mooring.net.web.ApiCall;
+import io.mooring.registry.web.ApiCall;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;

@@ -14,7 +14,7 @@ import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.net.web.ApiCall;
+import io.mooring.registry.web.ApiCall;
 import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchingStream;

@@ -8,7 +8,7 @@ import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.StatusMapper;
 import io.mooring.net.vertx.VertxAdapters;
-import io.mooring.net.web.RequestBodies;
+import io.mooring.registry.web.RequestBodies;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.PasswordLogins;
 import io.netty.buffer.ByteBuf;

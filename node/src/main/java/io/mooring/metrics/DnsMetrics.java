@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.net.dns.DnsMeter;
+import io.mooring.registry.dns.DnsMeter;
 
 /** The DNS server. A member without one has none of these metrics. */
 public final class DnsMetrics {

@@ -48,10 +48,10 @@ final class ImportRules {
       member.datadir   member.listeners   metrics
 
       # serving clients
-      console   dialect   net.catalogue
-      net.web
+      console   dialect   registry.api
+      registry.web
       health
-      net.http   net.gateway   net.dns
+      net.http   net.gateway   registry.dns
       net.grpc
       service
       catalogue.control

@@ -9,7 +9,7 @@ import io.mooring.machine.View;
 import io.mooring.member.EmbeddedMember;
 import io.mooring.member.MemberCore;
 import io.mooring.member.RunningMember;
-import io.mooring.net.dns.DnsServer;
+import io.mooring.registry.dns.DnsServer;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;

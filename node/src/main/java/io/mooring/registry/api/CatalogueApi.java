@@ -1,0 +1,218 @@
+package io.mooring.registry.api;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.base.Limits;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.config.catalogue.Source;
+import io.mooring.eventloop.Loop;
+import io.mooring.net.grpc.CallDispatcher;
+import io.mooring.read.ReaderPool;
+import io.mooring.registry.web.Arguments;
+import io.mooring.service.call.CallContext;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import it.unimi.dsi.fastutil.longs.LongOpenHashSet;
+import it.unimi.dsi.fastutil.longs.LongSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Does what the routes of the API ask for. Each request begins at the {@link CatalogueService},
+ * which finds its user. One for each client loop, and confined to it.
+ */
+public final class CatalogueApi {
+
+  /**
+   * What all client loops share.
+   *
+   * @param heldLeases asks the leader for the ids of the leases that the expiry guard holds
+   * @param streams counts the open streams of changes
+   */
+  public record Shared(
+      Catalogue catalogue,
+      ReaderPool readers,
+      Function<CallContext, Future<long[]>> heldLeases,
+      AtomicInteger streams) {}
+
+  private final Loop loop;
+  private final Shared shared;
+  private final Catalogue catalogue;
+  private final CatalogueService service;
+  private final Set<ChangeStream> streams = new HashSet<>();
+
+  /** Whether the catalogue's thread is to wake this loop for its next view. */
+  private final AtomicBoolean wakeWanted = new AtomicBoolean();
+
+  private boolean listening;
+  private boolean stopping;
+
+  /**
+   * Creates the API of a loop.
+   *
+   * @param calls tells when the member stops
+   */
+  public CatalogueApi(Loop loop, Shared shared, CatalogueService service, CallDispatcher calls) {
+    this.loop = loop;
+    this.shared = shared;
+    this.catalogue = shared.catalogue();
+    this.service = service;
+    calls.whenDraining(this::stop);
+  }
+
+  // Lists.
+
+  Future<Buffer> list(CallContext context, Arguments arguments, Function<Lists, JsonObject> list) {
+    return lists(context, arguments).compose(lists -> offLoop(() -> encode(list.apply(lists))));
+  }
+
+  Future<Buffer> problems(CallContext context, Arguments arguments) {
+    return list(context, arguments, lists -> lists.problems(catalogue.unixMs()));
+  }
+
+  Future<Buffer> namespaces(CallContext context, Arguments arguments) {
+    return list(context, arguments, lists -> lists.namespaces(catalogue.unixMs()));
+  }
+
+  Future<Buffer> prometheus(CallContext context, Arguments arguments) {
+    return lists(context, arguments).compose(lists -> offLoop(lists::prometheusTargets));
+  }
+
+  private Future<Lists> lists(CallContext context, Arguments arguments) {
+    // The view first: the reader's state is then at least as new, and has the leases of the view.
+    return catalogue
+        .current(loop)
+        .compose(view -> service.reader(context).map(reader -> new Lists(reader, view, arguments)));
+  }
+
+  private Buffer encode(JsonObject list) {
+    return CatalogueJson.withCluster(list, service.clusterId()).toBuffer();
+  }
+
+  private <T> Future<T> offLoop(Supplier<T> work) {
+    return shared.readers().submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  Future<Buffer> instances(CallContext context, Arguments arguments) {
+    boolean ttl = arguments.isTrue("ttl");
+    boolean held = arguments.isTrue("held");
+    return lists(context, arguments)
+        .compose(
+            lists ->
+                held
+                    ? shared
+                        .heldLeases()
+                        .apply(context)
+                        .compose(ids -> instances(context, lists, new LongOpenHashSet(ids), ttl))
+                    : instances(context, lists, null, ttl));
+  }
+
+  private Future<Buffer> instances(
+      CallContext context, Lists lists, @Nullable LongSet held, boolean ttl) {
+    return offLoop(() -> lists.instances(held))
+        .compose(
+            page ->
+                remainingNs(context, page, held != null, ttl)
+                    .compose(times -> offLoop(() -> encode(lists.toJson(page, times)))));
+  }
+
+  private Future<Map<Long, Long>> remainingNs(
+      CallContext context, Page<Lists.Found> page, boolean held, boolean ttl) {
+    Set<Long> leases =
+        page.items().stream()
+            .map(found -> found.instance().leaseId())
+            .filter(id -> id != 0 && (held || ttl))
+            .collect(Collectors.toSet());
+    return held || leases.isEmpty()
+        ? Future.succeededFuture(leases.stream().collect(Collectors.toMap(id -> id, id -> 0L)))
+        : service.remainingNs(context, leases);
+  }
+
+  Future<Buffer> prefixes(CallContext context) {
+    List<String> added =
+        catalogue.sources().stream()
+            .filter(source -> !Source.DEFAULTS.contains(source))
+            .map(source -> source.layout().text() + "=" + source.prefix())
+            .toList();
+    return service.reader(context).map(user -> JsonObject.of("prefixes", added).toBuffer());
+  }
+
+  // Streams.
+
+  /** Completes when the stream has begun. */
+  Future<Void> watch(CallContext context, Arguments arguments, RoutingContext routing) {
+    return service
+        .reader(context)
+        .map(
+            reader ->
+                new ChangeStream(loop, catalogue, service, reader, arguments, routing.response()))
+        .compose(stream -> open(context, stream, routing));
+  }
+
+  private Future<Void> open(CallContext context, ChangeStream stream, RoutingContext routing) {
+    return stream
+        .continuesHistory(context)
+        .compose(
+            continues ->
+                catalogue
+                    .current(loop)
+                    .compose(
+                        view -> {
+                          if (!context.isAbandoned()) {
+                            admit(stream, routing);
+                            stream.start(view, continues);
+                          }
+                          return Future.succeededFuture();
+                        }));
+  }
+
+  private void admit(ChangeStream stream, RoutingContext routing) {
+    if (stopping) {
+      throw EtcdError.STOPPED.exception();
+    }
+    if (shared.streams().incrementAndGet() > Limits.CATALOGUE_STREAMS) {
+      shared.streams().decrementAndGet();
+      throw EtcdError.TOO_MANY_REQUESTS.exception();
+    }
+    if (!listening) {
+      listening = true;
+      catalogue.addListener(this::published);
+    }
+    streams.add(stream);
+    wakeWanted.set(true);
+    routing.addEndHandler(
+        ended -> {
+          if (streams.remove(stream)) {
+            stream.close();
+            shared.streams().decrementAndGet();
+          }
+        });
+  }
+
+  /** An open response would delay the stop by seconds. */
+  private void stop() {
+    stopping = true;
+    List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED));
+  }
+
+  /** On the catalogue's thread. */
+  private void published() {
+    if (wakeWanted.compareAndSet(true, false)) {
+      loop.execute(
+          () -> {
+            wakeWanted.set(!streams.isEmpty());
+            streams.forEach(ChangeStream::schedule);
+          });
+    }
+  }
+}

@@ -1,0 +1,205 @@
+package io.mooring.registry.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Control;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Probe;
+import io.mooring.catalogue.Problem;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Skipped;
+import io.mooring.catalogue.Status;
+import io.mooring.catalogue.Tally;
+import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.config.catalogue.Layout;
+import io.mooring.machine.lease.Lease;
+import io.mooring.machine.mvcc.KeyRange;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the JSON of the API for one reader, who sees only the control keys that it may read. */
+final class CatalogueJson {
+
+  private final Reader reader;
+  private final Map<Long, Long> remainingNs;
+
+  CatalogueJson(Reader reader) {
+    this(reader, Map.of());
+  }
+
+  /** Creates a writer that knows the remaining time of some leases, by their ids. */
+  CatalogueJson(Reader reader, Map<Long, Long> remainingNs) {
+    this.reader = reader;
+    this.remainingNs = remainingNs;
+  }
+
+  static JsonObject header(CatalogueView view) {
+    return new JsonObject().put("revision", view.revision()).put("incomplete", view.incomplete());
+  }
+
+  /** Adds the id of the cluster to whose history the revision of an answer belongs. */
+  static JsonObject withCluster(JsonObject answer, long clusterId) {
+    return answer.put("cluster", Long.toHexString(clusterId));
+  }
+
+  static JsonObject service(String name, Tally tally) {
+    return new JsonObject()
+        .put("name", name)
+        .put("instances", tally.total())
+        .put("up", tally.with(Status.UP))
+        .put("starting", tally.with(Status.STARTING))
+        .put("down", tally.with(Status.DOWN))
+        .put("drained", tally.with(Status.DRAINED))
+        .put("frameworks", new JsonArray(tally.layouts().stream().map(Layout::text).toList()));
+  }
+
+  JsonObject instance(ServiceName service, Instance instance) {
+    Endpoint main = instance.endpoint();
+    Control control = instance.control();
+    return new JsonObject()
+        .put("namespace", service.namespace().name())
+        .put("service", service.name())
+        .put("id", instance.id())
+        .put("key", new String(instance.key(), UTF_8))
+        .put("framework", instance.layout().text())
+        .put("status", instance.status().name())
+        .put("address", main.address())
+        .put("host", main.host())
+        .put("port", main.port())
+        .put("endpoints", new JsonArray(instance.urls()))
+        .put("version", instance.version())
+        .put("weight", instance.weight())
+        .put("priority", instance.priority())
+        .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
+        .put("modRevision", instance.modRevision())
+        .put("lease", lease(instance.leaseId()))
+        .put("ownerObeys", instance.ownerObeys())
+        .put("via", instance.origin().via().isEmpty() ? null : instance.origin().via())
+        .put("checks", new JsonArray(instance.checks().stream().map(CatalogueJson::check).toList()))
+        .put("control", control != null && mayRead(control) ? control(control, false) : null);
+  }
+
+  private static JsonObject check(HealthCheck check) {
+    Probe probe = check.probe();
+    return new JsonObject()
+        .put("id", check.id())
+        .put("url", probe == null ? null : probe.url())
+        .put("intervalMs", probe == null ? null : probe.intervalMs())
+        .put("ttlSeconds", check.ttlSeconds() == 0 ? null : check.ttlSeconds())
+        .put("status", check.state().text())
+        .put("reason", check.reason());
+  }
+
+  JsonObject problem(Problem problem) {
+    return service(problem.service().name(), problem.tally())
+        .put("problem", problem.kind().text())
+        .put("reason", reason(problem))
+        .put(
+            "time",
+            problem.unixMs() == 0 ? null : Instant.ofEpochMilli(problem.unixMs()).toString());
+  }
+
+  private String reason(Problem problem) {
+    Instance instance = problem.example();
+    if (problem.kind() == Problem.Kind.VANISHED) {
+      boolean ended =
+          instance.leaseId() != 0 && reader.view().leases().get(instance.leaseId()) == null;
+      return "the last instance, "
+          + instance.id()
+          + (ended ? ", is gone with its lease" : ", was removed");
+    }
+    Control control = instance.control();
+    String cause =
+        control != null && control.drain()
+            ? (mayRead(control) ? control.reason() : "")
+            : instance.checks().stream()
+                .filter(check -> check.state() == HealthCheck.State.CRITICAL)
+                .map(HealthCheck::reason)
+                .findFirst()
+                .orElse("");
+    return instance.id()
+        + " is "
+        + instance.status().name().toLowerCase(Locale.ROOT)
+        + (cause.isEmpty() ? "" : ": " + cause);
+  }
+
+  private boolean mayRead(Control control) {
+    byte[] key = control.key().getBytes(UTF_8);
+    return reader.mayRead(new KeyRange(key, null, true));
+  }
+
+  private @Nullable JsonObject lease(long id) {
+    if (id == 0) {
+      return null;
+    }
+    Lease lease = reader.view().leases().get(id);
+    JsonObject json =
+        new JsonObject()
+            .put("id", String.format("%016x", id))
+            .put("ttlSeconds", lease == null ? null : lease.ttlSeconds());
+    Long ns = remainingNs.get(id);
+    if (ns != null) {
+      // The leader reports exactly 0 for a held lease, and less for one that it is revoking.
+      json.put("remainingMs", Math.max(0, TimeUnit.NANOSECONDS.toMillis(ns))).put("held", ns == 0);
+    }
+    return json;
+  }
+
+  JsonObject change(Change change) {
+    Instance before = change.before();
+    JsonObject json =
+        new JsonObject()
+            .put("type", before == null ? "arrived" : change.after() == null ? "left" : "changed")
+            .put("time", Instant.ofEpochMilli(change.unixMs()).toString())
+            .put("revision", change.revision())
+            .put("instance", instance(change.service(), change.instance()));
+    return before != null && change.after() != null
+        ? json.put("previous", instance(change.service(), before))
+        : json;
+  }
+
+  static JsonObject control(Control control, boolean orphaned) {
+    return new JsonObject()
+        .put("namespace", control.service().namespace().name())
+        .put("service", control.service().name())
+        .put("id", control.id())
+        .put("key", control.key())
+        .put("drain", control.drain())
+        .put("weight", control.weight() == 0 ? null : control.weight())
+        .put("by", control.by())
+        .put("reason", control.reason())
+        .put("time", control.time())
+        .put("modRevision", control.modRevision())
+        .put("orphaned", orphaned);
+  }
+
+  /** Returns whether the reader sees no instance to which a control key applies. */
+  boolean isOrphaned(CatalogueView view, Control control) {
+    Service service = view.service(control.service());
+    return service == null
+        || service.withId(control.id()).stream()
+            .noneMatch(instance -> reader.mayRead(new KeyRange(instance.key(), null, true)));
+  }
+
+  static JsonObject skipped(byte[] key, Skipped entry) {
+    ByteString bytes = ByteString.copyFrom(key);
+    return new JsonObject()
+        .put("key", bytes.isValidUtf8() ? bytes.toStringUtf8() : TextFormat.escapeBytes(bytes))
+        .put("framework", entry.source().layout().text())
+        .put("reason", entry.reason())
+        .put("modRevision", entry.modRevision());
+  }
+}

@@ -1,0 +1,255 @@
+package io.mooring.registry.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Control;
+import io.mooring.catalogue.History;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Problem;
+import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Skipped;
+import io.mooring.catalogue.Status;
+import io.mooring.catalogue.Tally;
+import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.client.internal.Namespace;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.registry.web.Arguments;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import it.unimi.dsi.fastutil.longs.LongSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the list that one request asks for, from one view. Any thread. */
+final class Lists {
+
+  private final Reader reader;
+  private final CatalogueView view;
+  private final Arguments arguments;
+  private final Namespace namespace;
+
+  /** An instance with the name of its service. */
+  record Found(ServiceName service, Instance instance) {}
+
+  Lists(Reader reader, CatalogueView view, Arguments arguments) {
+    this.reader = reader;
+    this.view = view;
+    this.arguments = arguments;
+    this.namespace = arguments.namespace();
+  }
+
+  /** Returns the instances that a reader may see, and that have the metadata of {@code meta}. */
+  static Selection selection(Reader reader, Arguments arguments) {
+    Selection selection = Selection.of(reader::mayRead);
+    for (String entry : arguments.all("meta")) {
+      String[] parts = entry.split("=", 2);
+      if (parts.length < 2) {
+        throw Arguments.invalid("\"meta\" must be KEY=VALUE, as in meta=zone=eu-1");
+      }
+      selection = selection.withMetadata(parts[0], parts[1]);
+    }
+    return selection;
+  }
+
+  JsonObject services() {
+    Selection selection = selection(reader, arguments);
+    String search = arguments.optional("search");
+    Predicate<String> named = search == null ? name -> true : Selection.contains(search);
+    Page<Map.Entry<String, Tally>> page = new Page<>(arguments);
+    long instances = 0;
+    for (TreeCursor<Service> all = view.servicesIn(namespace); all.next(); ) {
+      Service service = all.value();
+      Tally tally = named.test(service.name()) ? selection.count(service) : null;
+      if (tally != null && tally.total() > 0) {
+        page.offer(all.key(), Page.NO_BYTES, Map.entry(service.name(), tally), all.key().length);
+        instances += tally.total();
+      }
+    }
+    long skipped = 0;
+    for (TreeCursor<Skipped> all = view.skipped().cursor(); all.next(); ) {
+      skipped += isVisible(selection, all.key()) ? 1 : 0;
+    }
+    return page.toJson(view, "services", it -> CatalogueJson.service(it.getKey(), it.getValue()))
+        .put("totalInstances", instances)
+        .put("totalSkipped", skipped);
+  }
+
+  /**
+   * Finds a page of instances.
+   *
+   * @param leases only instances with one of these; null for all
+   */
+  Page<Found> instances(@Nullable LongSet leases) {
+    Selection selection = instanceSelection(leases);
+    String id = arguments.optional("id");
+    Page<Found> page = new Page<>(arguments);
+    if (leases != null && leases.isEmpty()) {
+      return page;
+    }
+    for (TreeCursor<Service> all = namedServices(); all.next(); ) {
+      Service service = all.value();
+      byte[] group = all.key();
+      Consumer<Instance> offer =
+          one -> page.offer(group, one.key(), new Found(service.fullName(), one), one.sizeBytes());
+      if (id == null) {
+        selection.forEach(service, offer);
+      } else {
+        service.withId(id).stream().filter(selection::has).forEach(offer);
+      }
+    }
+    return page;
+  }
+
+  /** Returns the service that the request names, or else all of its namespace. */
+  private TreeCursor<Service> namedServices() {
+    if (arguments.optional("service") == null) {
+      return view.servicesIn(namespace);
+    }
+    byte[] name = arguments.service().key();
+    return view.services().cursor(name, KeyRange.successor(name));
+  }
+
+  private boolean isVisible(Selection selection, byte[] key) {
+    return selection.mayRead(key) && Namespace.ofKey(new String(key, UTF_8)).equals(namespace);
+  }
+
+  /**
+   * Returns the namespaces in which the reader sees an instance, or has just seen the last one go.
+   */
+  JsonObject namespaces(long nowMs) {
+    Selection selection = Selection.of(reader::mayRead);
+    Map<String, int[]> counts = new TreeMap<>();
+    for (TreeCursor<Service> all = view.services().cursor(); all.next(); ) {
+      if (selection.count(all.value()).total() > 0) {
+        counts.computeIfAbsent(all.value().fullName().namespace().name(), name -> new int[2])[0]++;
+      }
+    }
+    for (Problem problem : Problem.allOf(view, selection, nowMs)) {
+      counts.computeIfAbsent(problem.service().namespace().name(), name -> new int[2])[1]++;
+    }
+    JsonArray namespaces = new JsonArray();
+    counts.forEach(
+        (name, count) ->
+            namespaces.add(
+                JsonObject.of("name", name, "services", count[0], "problems", count[1])));
+    return CatalogueJson.header(view).put("namespaces", namespaces);
+  }
+
+  JsonObject problems(long nowMs) {
+    List<Problem> problems =
+        Problem.allOf(view, Selection.of(reader::mayRead), nowMs).stream()
+            .filter(problem -> problem.service().namespace().equals(namespace))
+            .toList();
+    CatalogueJson json = new CatalogueJson(reader);
+    return CatalogueJson.header(view)
+        .put("total", problems.size())
+        .put(
+            "problems",
+            new JsonArray(
+                problems.stream().limit(Page.limit(arguments)).map(json::problem).toList()));
+  }
+
+  /** Has no pages, since Prometheus knows none. */
+  Buffer prometheusTargets() {
+    Selection selection = instanceSelection(null);
+    Buffer groups = Buffer.buffer("[");
+    for (TreeCursor<Service> all = namedServices(); all.next(); ) {
+      ServiceName service = all.value().fullName();
+      selection.forEach(
+          all.value(),
+          instance ->
+              groups
+                  .appendString(groups.length() == 1 ? "" : ",")
+                  .appendBuffer(PrometheusTargets.groupOf(service, instance).toBuffer()));
+    }
+    return groups.appendString("]");
+  }
+
+  private Selection instanceSelection(@Nullable LongSet leases) {
+    Selection selection = selection(reader, arguments);
+    if (leases != null) {
+      selection = selection.and(instance -> leases.contains(instance.leaseId()));
+    }
+    String status = arguments.optional("status");
+    if (status != null) {
+      Status wanted = status(status);
+      selection = selection.and(instance -> instance.status() == wanted);
+    }
+    String search = arguments.optional("search");
+    return search == null ? selection : selection.containing(search);
+  }
+
+  private static Status status(String text) {
+    for (Status status : Status.values()) {
+      if (status.name().equalsIgnoreCase(text)) {
+        return status;
+      }
+    }
+    throw Arguments.invalid("\"status\" must be UP, STARTING, DOWN or DRAINED");
+  }
+
+  JsonObject toJson(Page<Found> page, Map<Long, Long> remainingNs) {
+    CatalogueJson json = new CatalogueJson(reader, remainingNs);
+    return page.toJson(view, "instances", found -> json.instance(found.service, found.instance));
+  }
+
+  JsonObject changes() {
+    Selection selection = selection(reader, arguments);
+    String service = arguments.optional("service");
+    int limit = Page.limit(arguments);
+    CatalogueJson json = new CatalogueJson(reader);
+    History history = view.history();
+    JsonArray changes = new JsonArray();
+    long bytes = 0;
+    for (long number = history.end() - 1;
+        number >= history.start() && changes.size() < limit && bytes < Page.MAX_BYTES;
+        number--) {
+      Change change = selection.view(history.get(number), namespace, service);
+      if (change != null) {
+        changes.add(json.change(change));
+        bytes += change.sizeBytes();
+      }
+    }
+    return CatalogueJson.header(view).put("changes", changes);
+  }
+
+  JsonObject controls() {
+    Selection selection = Selection.of(reader::mayRead);
+    String service = arguments.optional("service");
+    boolean onlyOrphaned = arguments.isTrue("orphaned");
+    CatalogueJson json = new CatalogueJson(reader);
+    Page<Control> page = new Page<>(arguments);
+    for (TreeCursor<Control> all = view.controls().cursor(); all.next(); ) {
+      Control control = all.value();
+      if (control.service().namespace().equals(namespace)
+          && (service == null || service.equals(control.service().name()))
+          && selection.mayRead(all.key())
+          && (!onlyOrphaned || json.isOrphaned(view, control))) {
+        page.offer(Page.NO_BYTES, all.key(), control, control.sizeBytes());
+      }
+    }
+    return page.toJson(
+        view, "controls", it -> CatalogueJson.control(it, json.isOrphaned(view, it)));
+  }
+
+  JsonObject skipped() {
+    Selection selection = Selection.of(reader::mayRead);
+    Page<Map.Entry<byte[], Skipped>> page = new Page<>(arguments);
+    for (TreeCursor<Skipped> all = view.skipped().cursor(); all.next(); ) {
+      if (isVisible(selection, all.key())) {
+        page.offer(Page.NO_BYTES, all.key(), Map.entry(all.key(), all.value()), all.key().length);
+      }
+    }
+    return page.toJson(view, "skipped", it -> CatalogueJson.skipped(it.getKey(), it.getValue()));
+  }
+}

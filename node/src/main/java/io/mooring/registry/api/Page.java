@@ -1,0 +1,92 @@
+package io.mooring.registry.api;
+
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.registry.web.Arguments;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * One page of a list. It is offered all items in their order, counts them, and keeps its part. A
+ * page begins after the position of the last item of the page before, so items that come and go
+ * between two requests do not shift the others.
+ */
+final class Page<T> {
+
+  static final byte[] NO_BYTES = {};
+
+  private static final int DEFAULT_ITEMS = 100;
+  private static final int MAX_ITEMS = 1_000;
+
+  /** A page of very large items ends early. */
+  static final int MAX_BYTES = 1 << 20;
+
+  private static final HexFormat HEX = HexFormat.of();
+
+  private final int limit;
+  private final List<T> items = new ArrayList<>();
+
+  // The position after which the page begins, and then that of its last item.
+  private byte[] group = NO_BYTES;
+  private byte[] key = NO_BYTES;
+
+  private long total;
+  private long bytes;
+  private boolean more;
+
+  /** Reads {@code limit} and {@code page}. */
+  Page(Arguments arguments) {
+    limit = limit(arguments);
+    String token = arguments.optional("page");
+    if (token != null) {
+      int dot = token.indexOf('.');
+      try {
+        group = HEX.parseHex(token, 0, dot);
+        key = HEX.parseHex(token, dot + 1, token.length());
+      } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+        throw Arguments.invalid("\"page\" must be the nextPage of an earlier answer");
+      }
+    }
+  }
+
+  static int limit(Arguments arguments) {
+    return (int) arguments.number("limit", 1, MAX_ITEMS, DEFAULT_ITEMS);
+  }
+
+  /** Offers the next item. The order is by group, and then by key. */
+  void offer(byte[] itemGroup, byte[] itemKey, T item, int itemBytes) {
+    total++;
+    if (items.isEmpty() && !isAfterStart(itemGroup, itemKey)) {
+      return;
+    }
+    if (items.size() == limit || bytes >= MAX_BYTES) {
+      more = true;
+      return;
+    }
+    items.add(item);
+    bytes += itemBytes;
+    group = itemGroup;
+    key = itemKey;
+  }
+
+  private boolean isAfterStart(byte[] itemGroup, byte[] itemKey) {
+    int order = Arrays.compareUnsigned(itemGroup, group);
+    return order > 0 || (order == 0 && Arrays.compareUnsigned(itemKey, key) > 0);
+  }
+
+  List<T> items() {
+    return items;
+  }
+
+  /** Returns the answer, with the items under a name. */
+  JsonObject toJson(CatalogueView view, String name, Function<T, JsonObject> json) {
+    return CatalogueJson.header(view)
+        .put("total", total)
+        .put("nextPage", more ? HEX.formatHex(group) + "." + HEX.formatHex(key) : null)
+        .put(name, new JsonArray(items.stream().map(json).toList()));
+  }
+}

@@ -1,0 +1,45 @@
+package io.mooring.registry.api;
+
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.ServiceName;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** Instances in the format of Prometheus's HTTP service discovery. */
+final class PrometheusTargets {
+
+  /** No metadata can thus replace a label that Prometheus obeys, such as the address. */
+  private static final String META = "__meta_mooring_";
+
+  private static final Pattern NOT_IN_LABELS = Pattern.compile("[^A-Za-z0-9_]");
+
+  private PrometheusTargets() {}
+
+  static JsonObject groupOf(ServiceName service, Instance instance) {
+    Map<String, String> metadata = instance.metadata();
+    JsonObject labels =
+        new JsonObject()
+            .put(META + "namespace", service.namespace().name())
+            .put(META + "service", service.name())
+            .put(META + "id", instance.id())
+            .put(META + "status", instance.status().name())
+            .put(META + "version", instance.version())
+            .put(META + "scheme", instance.webEndpoint().scheme());
+    metadata.forEach(
+        (key, value) ->
+            labels.put(META + "metadata_" + NOT_IN_LABELS.matcher(key).replaceAll("_"), value));
+    Endpoint web = instance.webEndpoint();
+    if (web.scheme().equals("https")) {
+      labels.put("__scheme__", "https");
+    }
+    String port = metadata.getOrDefault("management.port", "");
+    Endpoint target =
+        port.matches("[1-9][0-9]{0,4}")
+            ? new Endpoint("", web.host(), Integer.parseInt(port))
+            : web;
+    return JsonObject.of("targets", JsonArray.of(target.address()), "labels", labels);
+  }
+}

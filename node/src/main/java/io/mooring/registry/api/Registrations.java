@@ -1,0 +1,222 @@
+package io.mooring.registry.api;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Probe;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.health.ProbePolicy;
+import io.mooring.registry.web.Arguments;
+import io.mooring.registry.web.WebApi;
+import io.mooring.service.call.CallContext;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The routes that add, renew and remove instances for programs that keep no key themselves. One for
+ * each client loop, and confined to it.
+ */
+public final class Registrations {
+
+  private static final String VIA = "api";
+  private static final List<String> CHECK_FIELDS =
+      List.of(
+          ("id url ttl interval timeout passes failures removeAfter"
+                  + " method headers body redirects verify serverName")
+              .split(" "));
+  private static final Set<String> TYPED_CHECK_FIELDS =
+      Set.of("passes", "failures", "headers", "redirects", "verify");
+
+  private final VertxLoop loop;
+  private final Catalogue catalogue;
+  private final CatalogueService service;
+  private final InstanceRegistrar registrar;
+  private final ProbePolicy policy;
+
+  public Registrations(
+      VertxLoop loop,
+      Catalogue catalogue,
+      CatalogueService service,
+      InstanceRegistrar registrar,
+      ProbePolicy policy) {
+    this.loop = loop;
+    this.catalogue = catalogue;
+    this.service = service;
+    this.registrar = registrar;
+    this.policy = policy;
+  }
+
+  Future<Buffer> register(CallContext context, Arguments arguments) {
+    Draft wanted = draft(arguments);
+    InstanceName name = wanted.name();
+    return registrar
+        .mayEdit(context, name)
+        .compose(allowed -> policy.admit(loop.context(), wanted.checks()))
+        .compose(
+            admitted -> registrar.edit(context, name, stored -> replace(stored, draft(arguments))))
+        .compose(stored -> describe(context, name));
+  }
+
+  /** Registering again changes no status: a probe keeps its result. */
+  private static Draft replace(@Nullable Draft stored, Draft wanted) {
+    checkUnowned(stored);
+    for (HealthCheck check : wanted.checks()) {
+      HealthCheck earlier = stored == null ? null : stored.check(check.id());
+      if (check.probe() != null && earlier != null && earlier.continues(check)) {
+        wanted.put(check.with(earlier.state(), earlier.reason()));
+      }
+    }
+    return wanted;
+  }
+
+  private static void checkUnowned(@Nullable Draft stored) {
+    if (stored != null && stored.hasOwner()) {
+      throw WebApi.error(
+              Code.ABORTED,
+              "a running program keeps this instance, and would write it again; drain it instead")
+          .exception();
+    }
+  }
+
+  private static Draft draft(Arguments arguments) {
+    Map<String, String> metadata = arguments.strings("metadata");
+    long weight = arguments.number("weight", 1, Integer.MAX_VALUE, 0);
+    if (weight > 0 || !metadata.containsKey("weight")) {
+      // Always stored, because frameworks differ in the weight that they assume for none.
+      metadata.put("weight", weight > 0 ? Long.toString(weight) : "100");
+    }
+    List<String> endpoints = arguments.array("endpoints", String.class);
+    try {
+      List<Endpoint> parsed = endpoints.stream().map(Draft::endpoint).toList();
+      if (parsed.isEmpty() || parsed.stream().anyMatch(endpoint -> endpoint.port() == 0)) {
+        throw Arguments.invalid(
+            "an instance needs endpoints with ports, as in tcp://10.0.0.7:5432");
+      }
+      String id = Objects.requireNonNullElse(arguments.optional("id"), parsed.get(0).address());
+      Draft draft =
+          Draft.of(new InstanceName(arguments.service(), id), VIA, endpoints, metadata)
+              .version(Objects.requireNonNullElse(arguments.optional("version"), ""))
+              .lease(arguments.hexadecimal("lease", 0));
+      for (JsonObject json : arguments.array("checks", JsonObject.class)) {
+        HealthCheck check = check(Arguments.ofJson(json, CHECK_FIELDS, TYPED_CHECK_FIELDS));
+        if (draft.check(check.id()) != null) {
+          throw Arguments.invalid("checks of the same kind need an \"id\" each");
+        }
+        draft.renew(check);
+      }
+      return draft;
+    } catch (IllegalArgumentException e) {
+      throw Arguments.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static HealthCheck check(Arguments check) {
+    String url = check.optional("url");
+    long ttlSeconds = (check.millis("ttl", 0) + 999) / 1_000;
+    if (url == null && ttlSeconds == 0) {
+      throw Arguments.invalid("a check needs a \"url\" or a \"ttl\"");
+    }
+    Probe probe = url == null ? null : probe(url, check);
+    return new HealthCheck(
+        Objects.requireNonNullElse(
+            check.optional("id"), probe == null ? "ttl" : probe.target().scheme()),
+        probe,
+        ttlSeconds,
+        0,
+        check.millis("removeAfter", 0),
+        probe == null ? HealthCheck.State.PASSING : HealthCheck.State.PENDING,
+        "");
+  }
+
+  private static Probe probe(String url, Arguments check) {
+    return new Probe(
+        url,
+        check.millis("interval", Probe.DEFAULT_INTERVAL_MS),
+        check.millis("timeout", Probe.DEFAULT_TIMEOUT_MS),
+        (int) check.number("passes", 1, Integer.MAX_VALUE, 1),
+        (int) check.number("failures", 1, Integer.MAX_VALUE, 1),
+        new Probe.Options(
+            Objects.requireNonNullElse(check.optional("method"), "GET"),
+            check.strings("headers"),
+            Objects.requireNonNullElse(check.optional("body"), ""),
+            check.optional("redirects") == null || check.isTrue("redirects"),
+            check.optional("verify") == null || check.isTrue("verify"),
+            Objects.requireNonNullElse(check.optional("serverName"), "")));
+  }
+
+  private Future<Buffer> describe(CallContext context, InstanceName name) {
+    return catalogue
+        .current(loop)
+        .compose(
+            view ->
+                service
+                    .reader(context)
+                    .map(
+                        reader -> {
+                          Instance instance = view.instance(name);
+                          JsonObject json =
+                              instance == null
+                                  ? null
+                                  : new CatalogueJson(reader).instance(name.service(), instance);
+                          return CatalogueJson.header(view).put("instance", json).toBuffer();
+                        }));
+  }
+
+  Future<Buffer> deregister(CallContext context, Arguments arguments) {
+    InstanceRegistrar.Edit remove =
+        stored -> {
+          checkUnowned(stored);
+          return null;
+        };
+    return registrar
+        .edit(context, nameOf(arguments), remove)
+        .map(existed -> JsonObject.of("deleted", existed).toBuffer());
+  }
+
+  Future<Buffer> renew(CallContext context, Arguments arguments) {
+    InstanceName name = nameOf(arguments);
+    String check = Objects.requireNonNullElse(arguments.optional("check"), "ttl");
+    HealthCheck.State state =
+        HealthCheck.State.named(
+            Objects.requireNonNullElse(arguments.optional("status"), "passing"));
+    if (state == null || state == HealthCheck.State.PENDING) {
+      throw Arguments.invalid("\"status\" must be passing, warning or critical");
+    }
+    String reason = Objects.requireNonNullElse(arguments.optional("reason"), "");
+    return catalogue
+        .current(loop)
+        .compose(
+            view -> registrar.renewCheck(context, name, view.instance(name), check, state, reason))
+        .map(
+            found -> {
+              if (!found) {
+                throw WebApi.error(
+                        Code.NOT_FOUND,
+                        "there is no such instance with the TTL check \"" + check + "\"")
+                    .exception();
+              }
+              return JsonObject.of("status", state.text()).toBuffer();
+            });
+  }
+
+  private static InstanceName nameOf(Arguments arguments) {
+    InstanceName name = new InstanceName(arguments.service(), arguments.required("id"));
+    if (!ServiceName.isSegment(name.service().name()) || !ServiceName.isSegment(name.id())) {
+      throw Arguments.invalid("a name or an id has no slash and no control characters");
+    }
+    return name;
+  }
+}

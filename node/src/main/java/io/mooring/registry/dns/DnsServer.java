@@ -1,0 +1,229 @@
+package io.mooring.registry.dns;
+
+import io.mooring.base.Check;
+import io.mooring.base.Limits;
+import io.mooring.base.Resources;
+import io.mooring.base.StartException;
+import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.config.DnsSettings;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.NetUtil;
+import io.netty.util.concurrent.FastThreadLocalThread;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Listens for DNS on one port, over UDP and TCP.
+ *
+ * <p>It has an event loop of its own, outside Vert.x: anybody can send datagrams, and a flood of
+ * them must delay neither Raft nor the clients. The thread that starts and closes it may block.
+ */
+public final class DnsServer implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
+
+  /** Datagrams that are answered before the responses leave, and connections get their turn. */
+  private static final int UDP_BATCH = 32;
+
+  /** Holds the queries of a pause of the JVM, as far as the system allows this size. */
+  private static final int UDP_BUFFER_BYTES = 1 << 20;
+
+  /** A connection stops at 64 KiB of unsent responses, and the last one may be as large. */
+  private static final int CONNECTION_BYTES = 128 << 10;
+
+  /** A port that is free for TCP may be taken for UDP. */
+  private static final int ANY_PORT_ATTEMPTS = 20;
+
+  /** Without queries, services claim their labels at most this long after they have arrived. */
+  private static final long UPDATE_MS = 500;
+
+  private final DnsMeter meter = new DnsMeter();
+  private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
+  private final LabelFile labels;
+  private final ServiceIndex index;
+  private final Zone zone;
+  private final EventLoopGroup loop;
+  private volatile @Nullable Thread thread;
+  private volatile InetSocketAddress address;
+
+  private DnsServer(
+      DnsSettings settings,
+      CatalogueReader catalogue,
+      BooleanSupplier usersEnabled,
+      LabelFile labels,
+      String threadName) {
+    this.address = Check.present(settings.listen(), "an address for DNS");
+    this.labels = labels;
+    LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
+    this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners);
+    this.zone = new Zone(settings, address.getAddress(), index, random);
+    ThreadFactory threads =
+        task -> {
+          Thread created = new FastThreadLocalThread(task, threadName);
+          thread = created;
+          return created;
+        };
+    // Not epoll: it fails on a connection that is half closed while its responses wait.
+    this.loop = new MultiThreadIoEventLoopGroup(1, threads, NioIoHandler.newFactory());
+  }
+
+  /**
+   * Starts a server, and waits until it listens.
+   *
+   * @param settings with an address
+   * @param usersEnabled asked for each query
+   * @param labels closes with the server
+   * @throws StartException if it cannot listen; nothing is left open
+   */
+  public static DnsServer start(
+      DnsSettings settings,
+      CatalogueReader catalogue,
+      BooleanSupplier usersEnabled,
+      LabelFile labels,
+      Resources resources,
+      String threadName) {
+    DnsServer server = new DnsServer(settings, catalogue, usersEnabled, labels, threadName);
+    try {
+      server.listen(settings, resources);
+    } catch (RuntimeException e) {
+      server.close();
+      throw e;
+    }
+    var unused =
+        server.loop.scheduleWithFixedDelay(
+            server.index::update, UPDATE_MS, UPDATE_MS, TimeUnit.MILLISECONDS);
+    LOG.info(
+        "answering DNS for {} at {}",
+        String.join(".", settings.domain()),
+        NetUtil.toSocketAddressString(server.address));
+    return server;
+  }
+
+  private void listen(DnsSettings settings, Resources resources) {
+    Responder responder = new Responder(settings, zone, meter);
+    int fitting = resources.countInHeap(Limits.DNS_CONNECTIONS_HEAP_PART, CONNECTION_BYTES);
+    TcpConnections connections =
+        new TcpConnections(Math.max(1, Math.min(Limits.DNS_CONNECTIONS, fitting)), meter);
+    RateLimit limit = new RateLimit(settings.rateLimit(), random.nextLong(), System.nanoTime());
+    for (int attempt = 1; ; attempt++) {
+      Channel tcp = bound(tcp(responder, connections).bind(address));
+      int port = ((InetSocketAddress) tcp.localAddress()).getPort();
+      ChannelFuture udp = udp(responder, limit).bind(address.getAddress(), port);
+      if (udp.awaitUninterruptibly().isSuccess()
+          || address.getPort() != 0
+          || attempt == ANY_PORT_ATTEMPTS) {
+        bound(udp);
+        address = new InetSocketAddress(address.getAddress(), port);
+        return;
+      }
+      tcp.close().awaitUninterruptibly();
+    }
+  }
+
+  private Channel bound(ChannelFuture binding) {
+    if (!binding.awaitUninterruptibly().isSuccess()) {
+      throw new StartException(
+          "listen-dns: %s: cannot listen: %s"
+              .formatted(NetUtil.toSocketAddressString(address), binding.cause().getMessage()));
+    }
+    return binding.channel();
+  }
+
+  private ServerBootstrap tcp(Responder responder, TcpConnections connections) {
+    return new ServerBootstrap()
+        .group(loop)
+        .channel(NioServerSocketChannel.class)
+        .option(ChannelOption.SO_REUSEADDR, true)
+        .childOption(ChannelOption.TCP_NODELAY, true)
+        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+        .childOption(ChannelOption.RECVBUF_ALLOCATOR, readsPerTurn(1))
+        .childHandler(
+            new ChannelInitializer<>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                channel.pipeline().addLast(new TcpHandler(responder, connections, meter));
+              }
+            });
+  }
+
+  private Bootstrap udp(Responder responder, RateLimit limit) {
+    return new Bootstrap()
+        .group(loop)
+        .channel(NioDatagramChannel.class)
+        .option(ChannelOption.SO_RCVBUF, UDP_BUFFER_BYTES)
+        .option(ChannelOption.SO_SNDBUF, UDP_BUFFER_BYTES)
+        .option(
+            ChannelOption.WRITE_BUFFER_WATER_MARK,
+            new WriteBufferWaterMark(UDP_BUFFER_BYTES / 2, UDP_BUFFER_BYTES))
+        .option(ChannelOption.RECVBUF_ALLOCATOR, readsPerTurn(UDP_BATCH))
+        .handler(new UdpHandler(responder, limit, random, meter));
+  }
+
+  private static RecvByteBufAllocator readsPerTurn(int reads) {
+    return new FixedRecvByteBufAllocator(Limits.DNS_QUERY_BYTES).maxMessagesPerRead(reads);
+  }
+
+  /** The address on which it listens, with the real port. */
+  public InetSocketAddress address() {
+    return address;
+  }
+
+  /**
+   * Finds the name under which a service is answered, such as {@code pay.service.mooring}. Any
+   * thread, until the server is closed.
+   *
+   * @return completes on the server's thread; empty if DNS does not serve the service
+   */
+  public CompletableFuture<Optional<String>> nameOf(ServiceName service) {
+    return CompletableFuture.supplyAsync(() -> zone.nameOf(service), loop);
+  }
+
+  /** Runs tasks on the server's thread, until it is closed. */
+  public Executor executor() {
+    return loop;
+  }
+
+  public DnsMeter meter() {
+    return meter;
+  }
+
+  /** Closes the sockets, and waits until the thread has ended. */
+  @Override
+  public void close() {
+    loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
+    Thread ending = thread;
+    try {
+      if (ending != null) {
+        ending.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    index.update(); // the server's thread has ended, so this one may
+    labels.close();
+  }
+}

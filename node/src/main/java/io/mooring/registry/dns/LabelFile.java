@@ -1,0 +1,155 @@
+package io.mooring.registry.dns;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.mooring.base.StartException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The claims on labels, in memory and in a file with a line for each. One thread uses it. Another,
+ * which exists only while there is work, replaces the file shortly after a change.
+ */
+public final class LabelFile implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LabelFile.class);
+
+  private static final Pattern LINE =
+      Pattern.compile(
+          "(\\S+) (\\p{XDigit}{8}(?:-\\p{XDigit}{4}){4}\\p{XDigit}{8}) (firm|provisional)");
+
+  /** The changes of this time share one write. */
+  private static final long DELAY_MS = 100;
+
+  private static final long RETRY_MS = 10_000;
+  private static final long IDLE_SECONDS = 10;
+  private static final long CLOSE_TIMEOUT_SECONDS = 5;
+
+  /** Replaces the content of a file atomically. Blocks. */
+  public interface Writer {
+    void replace(Path file, byte[] content) throws IOException;
+  }
+
+  /** See {@link LabelOwners}. */
+  record Claim(UUID owner, boolean firm) {}
+
+  private final Map<String, Claim> claims = new ConcurrentHashMap<>();
+  private final AtomicBoolean unsaved = new AtomicBoolean();
+  private final Path file;
+  private final Writer writer;
+  private final ScheduledThreadPoolExecutor thread;
+
+  /**
+   * Reads a file, which need not exist. Blocks.
+   *
+   * @throws StartException if it cannot be read
+   */
+  public LabelFile(Path file, Writer writer, String threadName) {
+    this.file = file;
+    this.writer = writer;
+    read();
+    this.thread =
+        new ScheduledThreadPoolExecutor(
+            1,
+            task -> {
+              Thread made = new Thread(task, threadName);
+              made.setDaemon(true);
+              return made;
+            },
+            new ThreadPoolExecutor.DiscardPolicy());
+    thread.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    thread.allowCoreThreadTimeOut(true);
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  private void read() {
+    List<String> lines;
+    try {
+      lines = Files.readAllLines(file, ISO_8859_1);
+    } catch (NoSuchFileException firstStart) {
+      return;
+    } catch (IOException e) {
+      throw new StartException("listen-dns: cannot read " + file + ": " + e);
+    }
+    for (String line : lines) {
+      Matcher parts = LINE.matcher(line);
+      if (parts.matches()) {
+        boolean firm = parts.group(3).equals("firm");
+        claims.put(parts.group(1), new Claim(UUID.fromString(parts.group(2)), firm));
+      }
+    }
+    if (claims.size() < lines.size()) {
+      LOG.warn("{} is damaged: {} DNS labels are free again", file, lines.size() - claims.size());
+    }
+  }
+
+  @Nullable Claim get(String label) {
+    return claims.get(label);
+  }
+
+  List<UUID> owners() {
+    return claims.values().stream().map(Claim::owner).toList();
+  }
+
+  void put(String label, Claim claim) {
+    claims.put(label, claim);
+    saveAfter(DELAY_MS);
+  }
+
+  void removeAllOf(Set<UUID> owners) {
+    claims.values().removeIf(claim -> owners.contains(claim.owner()));
+    saveAfter(DELAY_MS);
+  }
+
+  private void saveAfter(long delayMs) {
+    if (unsaved.compareAndSet(false, true)) {
+      var unused = thread.schedule(this::save, delayMs, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void save() {
+    if (!unsaved.getAndSet(false)) {
+      return;
+    }
+    StringBuilder text = new StringBuilder();
+    claims.forEach(
+        (label, claim) ->
+            text.append(
+                label + " " + claim.owner() + (claim.firm() ? " firm\n" : " provisional\n")));
+    try {
+      writer.replace(file, text.toString().getBytes(ISO_8859_1));
+    } catch (IOException e) {
+      LOG.warn("the owners of DNS labels are not saved in {}: {}", file, e.toString());
+      saveAfter(RETRY_MS);
+    }
+  }
+
+  /** Saves the last changes. Blocks. */
+  @Override
+  public void close() {
+    thread.shutdown();
+    try {
+      if (thread.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        save();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package io.mooring.registry.dns;
+
+import io.mooring.base.Limits;
+import io.mooring.base.StartException;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
+import io.mooring.registry.dns.LabelFile.Claim;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which service a label stands for, since several names can map to one. One thread.
+ *
+ * <p>A service claims its labels when it arrives, and keeps them while it has no instance. Members
+ * see arrivals in the same order, so they agree without talking to each other.
+ *
+ * <pre>
+ *   claim         of                                      yields to      is answered
+ *   firm          a label that is the name itself, has    nothing        always
+ *                 its checksum, or has been answered
+ *   provisional   any other label                         a firm claim   while it has no rival
+ * </pre>
+ */
+final class LabelOwners {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LabelOwners.class);
+
+  private final LabelFile claims;
+  private final DnsMeter meter;
+  private final Set<UUID> configured = new HashSet<>();
+
+  /** The names of the services that have an instance. */
+  private final Map<UUID, ServiceName> present = new HashMap<>();
+
+  /** The other services with a claim, in the order in which they left. */
+  private final Set<UUID> absent = new LinkedHashSet<>();
+
+  /** For each label, the number of present services that map to it. */
+  private final Map<String, Integer> candidates = new HashMap<>();
+
+  private int collisions;
+
+  /**
+   * Continues with the claims of a file.
+   *
+   * @param owners services whose usual labels are theirs, whatever the file says; in a namespace
+   *     {@code /namespaces/NAMESPACE/NAME}
+   * @throws StartException if two of them have the same label
+   */
+  LabelOwners(LabelFile claims, List<String> owners, DnsMeter meter) {
+    this.claims = claims;
+    this.meter = meter;
+    Set<String> labels = new HashSet<>();
+    for (String text : owners) {
+      ServiceName name = configured(text);
+      String label = Labels.allOf(name).get(0);
+      if (configured.add(idOf(name)) && !labels.add(label)) {
+        throw new StartException("dns-label-owners: two of the services have the label " + label);
+      }
+      claims.put(label, new Claim(idOf(name), true));
+    }
+    absent.addAll(claims.owners());
+  }
+
+  private static ServiceName configured(String text) {
+    Namespace namespace = Namespace.ofKey(text);
+    return new ServiceName(
+        namespace, namespace.isDefault() ? text : text.substring(namespace.root().length() + 1));
+  }
+
+  /** Names may be long, and unlike a CRC this hash cannot be matched by another name. */
+  private static UUID idOf(ServiceName name) {
+    return UUID.nameUUIDFromBytes(name.key());
+  }
+
+  /** Records the first instance of a service. */
+  void arrive(ServiceName name) {
+    UUID id = idOf(name);
+    present.put(id, name);
+    absent.remove(id);
+    String checksummed = Labels.in(name.namespace(), Labels.withChecksum(name.name()));
+    for (String label : Labels.allOf(name)) {
+      boolean firm =
+          label.equals(Labels.in(name.namespace(), name.name())) || label.equals(checksummed);
+      Claim earlier = claims.get(label);
+      if (earlier == null || (firm && !earlier.firm())) {
+        claims.put(label, new Claim(id, firm));
+      }
+      count(label, 1);
+      if (earlier != null && !earlier.owner().equals(id)) {
+        // Labels, unlike names, cannot forge a line of the log.
+        LOG.warn(
+            "the names of several services map to the DNS label {}; the one that has just arrived"
+                + " is also {}. --dns-label-owners decides which gets the label",
+            label,
+            checksummed);
+      }
+    }
+  }
+
+  /** Records that the last instance of a service has left. */
+  void leave(ServiceName name) {
+    UUID id = idOf(name);
+    present.remove(id);
+    absent.add(id);
+    Labels.allOf(name).forEach(label -> count(label, -1));
+  }
+
+  private void count(String label, int change) {
+    int before = candidates.getOrDefault(label, 0);
+    int after = before + change;
+    candidates.compute(label, (same, old) -> after == 0 ? null : after);
+    collisions += (after > 1 ? 1 : 0) - (before > 1 ? 1 : 0);
+    meter.collisions = collisions;
+  }
+
+  /** Returns the name of the present service for which a label stands from now on, or null. */
+  @Nullable ServiceName resolve(String label) {
+    Claim claim = claims.get(label);
+    ServiceName name = claim == null ? null : present.get(claim.owner());
+    if (claim != null && name != null && !claim.firm()) {
+      if (candidates.getOrDefault(label, 0) > 1) {
+        return null;
+      }
+      claims.put(label, new Claim(claim.owner(), true));
+    }
+    return name;
+  }
+
+  /** Frees the labels of the services that left first, if too many are absent. */
+  void trim() {
+    Set<UUID> forgotten = new HashSet<>();
+    for (Iterator<UUID> oldest = absent.iterator(); absent.size() > Limits.DNS_ABSENT_SERVICES; ) {
+      forgotten.add(oldest.next());
+      oldest.remove();
+    }
+    forgotten.removeAll(configured);
+    if (!forgotten.isEmpty()) {
+      claims.removeAllOf(forgotten);
+    }
+  }
+}

@@ -1,0 +1,19 @@
+package io.mooring.registry.dns;
+
+/** The response codes that this server sends. */
+enum Rcode {
+  NOERROR(0),
+  FORMERR(1),
+  SERVFAIL(2),
+  NXDOMAIN(3),
+  NOTIMP(4),
+  REFUSED(5),
+  BADVERS(16);
+
+  /** The header has the lower four bits, and the OPT record the others. */
+  final int number;
+
+  Rcode(int number) {
+    this.number = number;
+  }
+}

@@ -1,0 +1,86 @@
+package io.mooring.registry.dns;
+
+import io.mooring.config.DnsSettings;
+import java.nio.ByteBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the response to a query: refuses what this server does not do, and leaves the rest to the
+ * {@link Zone}. Each response is valid until the next call. One thread.
+ */
+final class Responder {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
+
+  /** From here to ANY, types are no records but requests, such as for a key or a transfer. */
+  private static final int FIRST_META_TYPE = 128;
+
+  private final Zone zone;
+  private final ResponseWriter out;
+  private final int maxUdpBytes;
+  private final DnsMeter meter;
+  private boolean defectLogged;
+
+  Responder(DnsSettings settings, Zone zone, DnsMeter meter) {
+    this.zone = zone;
+    this.maxUdpBytes = settings.maxUdpBytes();
+    this.out = new ResponseWriter(settings.ttlSeconds(), maxUdpBytes, settings.maxRecords());
+    this.meter = meter;
+  }
+
+  ByteBuffer overUdp(Query query) {
+    return respond(query, Math.min(query.udpBytes, maxUdpBytes));
+  }
+
+  ByteBuffer overTcp(Query query) {
+    return respond(query, Wire.MAX_TCP_BYTES);
+  }
+
+  /** Returns a truncated response without records. */
+  ByteBuffer redirectToTcp(Query query) {
+    out.begin(query, Wire.MIN_UDP_BYTES);
+    out.truncate();
+    return out.end(query, Rcode.NOERROR);
+  }
+
+  private ByteBuffer respond(Query query, int maxBytes) {
+    out.begin(query, maxBytes);
+    Rcode rcode;
+    try {
+      rcode = answer(query);
+    } catch (RuntimeException defect) {
+      if (!defectLogged) {
+        defectLogged = true; // a client could fill the log
+        LOG.error("answering a DNS query failed; further failures are only counted", defect);
+      }
+      out.begin(query, maxBytes);
+      rcode = Rcode.SERVFAIL;
+    }
+    meter.responded(rcode);
+    if (out.isTruncated()) {
+      meter.truncated.increment();
+    }
+    return out.end(query, rcode);
+  }
+
+  private Rcode answer(Query query) {
+    if (query.ednsVersion > 0) {
+      return Rcode.BADVERS;
+    }
+    if ((query.flags & Wire.OPCODE) != 0) {
+      return Rcode.NOTIMP;
+    }
+    if (!query.regular || query.type == Wire.OPT) {
+      return Rcode.FORMERR;
+    }
+    boolean internet = query.recordClass == Wire.CLASS_IN || query.recordClass == Wire.ANY;
+    if (!internet || !zone.contains(query) || query.type == Wire.AXFR || query.type == Wire.IXFR) {
+      return Rcode.REFUSED;
+    }
+    if (query.type >= FIRST_META_TYPE && query.type < Wire.ANY) {
+      return Rcode.NOTIMP;
+    }
+    return zone.answer(query, out);
+  }
+}

@@ -1,0 +1,67 @@
+package io.mooring.registry.dns;
+
+import com.google.protobuf.ByteString;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Service;
+import io.mooring.client.internal.Namespace;
+import io.mooring.machine.mvcc.KeyRange;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The keys whose instances DNS may show: those under the named prefixes, or all. */
+final class ServedKeys {
+
+  /** Disjoint, so that no instance counts twice. */
+  private final List<KeyRange> ranges;
+
+  ServedKeys(List<String> named) {
+    List<String> prefixes = named.stream().flatMap(ServedKeys::withStandby).distinct().toList();
+    this.ranges =
+        prefixes.stream()
+            .filter(own -> prefixes.stream().noneMatch(other -> isWithin(own, other)))
+            .map(prefix -> KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix)))
+            .toList();
+  }
+
+  /** An instance of the Java client that is not up has moved, but its service keeps its names. */
+  private static Stream<String> withStandby(String prefix) {
+    Namespace namespace = Namespace.ofKey(prefix);
+    String serving = namespace.serving();
+    if (!prefix.startsWith(serving) && !serving.startsWith(prefix)) {
+      return Stream.of(prefix);
+    }
+    String rest = prefix.substring(Math.min(prefix.length(), serving.length()));
+    return Stream.of(prefix, namespace.standby() + rest);
+  }
+
+  private static boolean isWithin(String prefix, String other) {
+    return prefix.length() > other.length() && prefix.startsWith(other);
+  }
+
+  boolean areNamed() {
+    return !ranges.isEmpty();
+  }
+
+  boolean include(@Nullable Instance instance) {
+    return instance != null
+        && (ranges.isEmpty() || ranges.stream().anyMatch(range -> range.contains(instance.key())));
+  }
+
+  /** Whether a service has such an instance, of any status. */
+  boolean includeSomeOf(Service service) {
+    for (KeyRange range : ranges) {
+      if (service.instances().count(range.from(), range.to()) > 0) {
+        return true;
+      }
+    }
+    return ranges.isEmpty();
+  }
+
+  /** Returns those instances of a service that take traffic, as lists that are not copies. */
+  List<List<Instance>> upInstances(Service service) {
+    return ranges.isEmpty()
+        ? List.of(service.upInstances())
+        : ranges.stream().map(service::upInstances).toList();
+  }
+}

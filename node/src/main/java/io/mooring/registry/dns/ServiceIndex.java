@@ -1,0 +1,183 @@
+package io.mooring.registry.dns;
+
+import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.History;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
+import io.mooring.config.DnsSettings;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the service for a label, and its records, in the newest view of the catalogue. It catches
+ * up with the changes when a query needs them, or when it is {@link #update updated}. One thread.
+ */
+final class ServiceIndex {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceIndex.class);
+
+  private final CatalogueReader catalogue;
+  private final BooleanSupplier usersEnabled;
+  private final ServedKeys served;
+  private final List<String> domain;
+  private final RandomGenerator random;
+  private final LabelOwners owners;
+
+  /** The services that {@link #owners} knows to be present. */
+  private final Set<ServiceName> names = new HashSet<>();
+
+  private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
+
+  /** The number of the next change in the catalogue's history; negative before the first view. */
+  private long nextChange = -1;
+
+  private boolean hiddenByUsers;
+
+  ServiceIndex(
+      CatalogueReader catalogue,
+      BooleanSupplier usersEnabled,
+      DnsSettings settings,
+      RandomGenerator random,
+      LabelOwners owners) {
+    this.catalogue = catalogue;
+    this.usersEnabled = usersEnabled;
+    this.served = new ServedKeys(settings.prefixes());
+    this.domain = settings.domain();
+    this.random = random;
+    this.owners = owners;
+  }
+
+  CatalogueView view() {
+    return catalogue.view();
+  }
+
+  /** Returns the service behind a label; null if it stands for none that is served. */
+  @Nullable Service find(CatalogueView view, Namespace namespace, String label) {
+    // A label of a query may contain a dot, and must not reach another namespace with it.
+    return label.indexOf('.') < 0 ? find(view, Labels.in(namespace, label)) : null;
+  }
+
+  private @Nullable Service find(CatalogueView view, String label) {
+    if (isHiddenByUsers()) {
+      return null;
+    }
+    catchUp(view);
+    ServiceName name = owners.resolve(label);
+    return name == null ? null : view.service(name);
+  }
+
+  /** Returns the first of its labels that stands for the service with this name. */
+  Optional<String> labelOf(ServiceName name) {
+    CatalogueView view = view();
+    return Labels.allOf(name).stream()
+        .filter(
+            label -> {
+              Service found = find(view, label);
+              return found != null && found.fullName().equals(name);
+            })
+        .map(label -> label.split("\\.", 2)[0])
+        .findFirst();
+  }
+
+  /**
+   * Returns the records of a service.
+   *
+   * @param scheme null for the main endpoints
+   * @return null if no endpoint has the scheme
+   */
+  @Nullable Records records(Service service, @Nullable String scheme) {
+    ServiceRecords records = recordsOf(service);
+    return scheme == null ? records.main(service) : records.withScheme(service, scheme);
+  }
+
+  ServiceRecords recordsOf(Service service) {
+    ServiceRecords records = recordsByName.get(service.fullName());
+    if (records == null || !records.isCurrent(service)) {
+      records = new ServiceRecords(service, served, domain, random);
+      recordsByName.put(service.fullName(), records);
+    }
+    return records;
+  }
+
+  private boolean isHiddenByUsers() {
+    boolean hidden = !served.areNamed() && usersEnabled.getAsBoolean();
+    if (hidden && !hiddenByUsers) {
+      LOG.warn("DNS serves no service: users are enabled, and dns-prefixes names no prefix");
+    }
+    hiddenByUsers = hidden;
+    return hidden;
+  }
+
+  /** Lets services claim their labels, also while nobody asks. */
+  void update() {
+    CatalogueView view = view();
+    if (view.loaded()) {
+      catchUp(view);
+      owners.trim();
+    }
+  }
+
+  /** Services that are not served claim nothing, or an answer would give them away. */
+  private void catchUp(CatalogueView view) {
+    History history = view.history();
+    if (!view.loaded() || nextChange == history.end()) {
+      return;
+    }
+    Set<ServiceName> changed = new LinkedHashSet<>();
+    if (nextChange < history.start()) {
+      changed.addAll(names);
+      changed.addAll(servedNames(view));
+    }
+    for (long number = Math.max(nextChange, history.start()); number < history.end(); number++) {
+      Change change = history.get(number);
+      if (served.include(change.before()) || served.include(change.after())) {
+        changed.add(change.service());
+      }
+    }
+    nextChange = history.end();
+    changed.stream().filter(names::add).forEach(owners::arrive);
+    for (ServiceName name : changed) {
+      Service service = view.service(name);
+      if (service == null || !served.includeSomeOf(service)) {
+        names.remove(name);
+        recordsByName.remove(name);
+        owners.leave(name);
+      }
+    }
+  }
+
+  /**
+   * Returns the names in the likely order of their arrival, which is not known. A name that is the
+   * checksum label of another one comes after that, so it yields.
+   */
+  private List<ServiceName> servedNames(CatalogueView view) {
+    Map<ServiceName, Long> oldestKeys = new HashMap<>();
+    for (var services = view.services().cursor(); services.next(); ) {
+      for (var instances = services.value().instances().cursor(); instances.next(); ) {
+        if (served.include(instances.value())) {
+          oldestKeys.merge(services.value().fullName(), instances.value().modRevision(), Math::min);
+        }
+      }
+    }
+    List<ServiceName> all = new ArrayList<>(oldestKeys.keySet());
+    all.sort(
+        Comparator.comparing((ServiceName it) -> Labels.isOwnLabel(it.name()))
+            .thenComparing(oldestKeys::get));
+    return all;
+  }
+}

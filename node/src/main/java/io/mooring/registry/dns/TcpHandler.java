@@ -1,0 +1,127 @@
+package io.mooring.registry.dns;
+
+import io.mooring.base.Limits;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers the queries of one connection in their order (RFC 7766). A query of 40 bytes may have a
+ * response of 64 KiB, so the next one is answered only while the client reads; Netty's frame
+ * decoders would pass on all that has arrived.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
+final class TcpHandler extends ChannelInboundHandlerAdapter {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TcpHandler.class);
+
+  private static final int LENGTH_BYTES = 2;
+
+  private final Responder responder;
+  private final TcpConnections connections;
+  private final DnsMeter meter;
+  private final ByteBuf unanswered = Unpooled.buffer(0);
+  private @Nullable Future<?> idleTimeout;
+  private boolean inputEnded;
+
+  TcpHandler(Responder responder, TcpConnections connections, DnsMeter meter) {
+    this.responder = responder;
+    this.connections = connections;
+    this.meter = meter;
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    used(context.channel());
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    ByteBuf bytes = (ByteBuf) message;
+    unanswered.discardReadBytes().writeBytes(bytes);
+    bytes.release();
+    answer(context);
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    context.channel().config().setAutoRead(context.channel().isWritable());
+    if (context.channel().isWritable()) {
+      // Not within the flush that reports this, so that other clients get their turn.
+      context.executor().execute(() -> answer(context));
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      inputEnded = true;
+      answer(context);
+    }
+  }
+
+  private void answer(ChannelHandlerContext context) {
+    Channel channel = context.channel();
+    while (channel.isWritable() && unanswered.readableBytes() >= LENGTH_BYTES) {
+      int length = unanswered.getUnsignedShort(unanswered.readerIndex());
+      boolean tooLarge = length > Limits.DNS_QUERY_BYTES;
+      if (!tooLarge && unanswered.readableBytes() < LENGTH_BYTES + length) {
+        break;
+      }
+      Query query =
+          tooLarge ? null : Query.parse(unanswered.skipBytes(LENGTH_BYTES).readSlice(length));
+      if (query == null) {
+        meter.malformed.increment();
+        context.flush().close();
+        return;
+      }
+      ByteBuffer response = responder.overTcp(query);
+      ByteBuf frame = context.alloc().ioBuffer(LENGTH_BYTES + response.remaining());
+      context.write(frame.writeShort(response.remaining()).writeBytes(response));
+      used(channel);
+    }
+    if (inputEnded && channel.isWritable()) {
+      context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    } else {
+      context.flush();
+    }
+  }
+
+  /** Only a whole query counts: single bytes must not keep a connection open. */
+  private void used(Channel channel) {
+    cancelTimeout();
+    idleTimeout =
+        channel
+            .eventLoop()
+            .schedule(() -> channel.close(), Limits.DNS_IDLE_SECONDS, TimeUnit.SECONDS);
+    connections.used(channel);
+  }
+
+  private void cancelTimeout() {
+    if (idleTimeout != null) {
+      idleTimeout.cancel(false);
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    cancelTimeout();
+    connections.closed(context.channel());
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    LOG.debug("a DNS connection failed", cause);
+    context.close();
+  }
+}

@@ -1,0 +1,66 @@
+package io.mooring.registry.dns;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DatagramPacket;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers datagrams, within the {@link RateLimit} of their sources. */
+@SuppressWarnings("FutureReturnValueIgnored") // a datagram may be lost
+final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(UdpHandler.class);
+
+  private final Responder responder;
+  private final RateLimit limit;
+  private final RandomGenerator random;
+  private final DnsMeter meter;
+
+  UdpHandler(Responder responder, RateLimit limit, RandomGenerator random, DnsMeter meter) {
+    this.responder = responder;
+    this.limit = limit;
+    this.random = random;
+    this.meter = meter;
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+    InetSocketAddress client = packet.sender();
+    Query query = Query.parse(packet.content());
+    if (query == null || client.getPort() == 0) {
+      meter.malformed.increment();
+    } else if (!context.channel().isWritable()) {
+      meter.overloaded.increment();
+    } else if (limit.admits(client.getAddress(), System.nanoTime())) {
+      send(context, responder.overUdp(query), client);
+    } else {
+      meter.rateLimited.increment();
+      // The real owner of a flooded address learns to use TCP, by a response that is no larger
+      // than the query.
+      if (random.nextBoolean()) {
+        send(context, responder.redirectToTcp(query), client);
+      }
+    }
+  }
+
+  private static void send(
+      ChannelHandlerContext context, ByteBuffer response, InetSocketAddress to) {
+    ByteBuf bytes = context.alloc().ioBuffer(response.remaining()).writeBytes(response);
+    context.write(new DatagramPacket(bytes, to), context.voidPromise());
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    context.flush();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    LOG.debug("a DNS datagram failed", cause);
+  }
+}

@@ -1,0 +1,232 @@
+package io.mooring.registry.dns;
+
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.client.internal.Namespace;
+import io.mooring.config.DnsSettings;
+import io.mooring.registry.dns.ResponseWriter.Section;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * The names of the domain. One thread.
+ *
+ * <pre>
+ *   (the domain)                       SOA, NS
+ *   ns                                 A or AAAA of this server
+ *   NAME.service                       A, AAAA, SRV
+ *   _NAME._tcp.service                 SRV
+ *   _SCHEME._tcp.NAME.service          SRV of the endpoints with that scheme
+ *   TAG.NAME.service                   A, AAAA, SRV of the instances with that tag
+ *   _NAME._TAG.service                 SRV of the same
+ *   ....service.DATACENTER             the same as without the datacenter
+ *   ....service.NAMESPACE.ns           the same, in a namespace
+ *   ADDRESS-IN-HEX.addr                A or AAAA: the targets of SRV records
+ * </pre>
+ *
+ * The names between these exist without records. A resolver that minimises its queries asks for
+ * them first, and would take NXDOMAIN to mean that nothing exists below them (RFC 8020).
+ */
+final class Zone {
+
+  private static final String SERVICES = "service";
+  private static final String TCP = "_tcp";
+  private static final String SERVER = "ns";
+
+  /** Only secondary servers use these times of the SOA record, and there are none. */
+  private static final int REFRESH_SECONDS = 3_600;
+
+  private static final int RETRY_SECONDS = 600;
+  private static final int EXPIRE_SECONDS = 86_400;
+
+  private final List<String> domain;
+  private final String datacenter;
+  private final int ttlSeconds;
+  private final ServiceIndex index;
+  private final Records server;
+  private final RandomGenerator random;
+
+  /**
+   * Creates the zone.
+   *
+   * @param serverAddress the address of this server, or a wildcard
+   */
+  Zone(
+      DnsSettings settings, InetAddress serverAddress, ServiceIndex index, RandomGenerator random) {
+    this.domain = settings.domain();
+    this.datacenter = settings.datacenter();
+    this.ttlSeconds = settings.ttlSeconds();
+    this.index = index;
+    this.server =
+        new Records(
+            List.of(new Records.Destination(serverAddress.getAddress(), "", 0, 0, 1)), domain);
+    this.random = random;
+  }
+
+  /** Returns the name under which a service is answered, without the final dot. */
+  Optional<String> nameOf(ServiceName service) {
+    Namespace namespace = service.namespace();
+    String between = namespace.isDefault() ? "" : "." + namespace.name() + "." + SERVER;
+    return index
+        .labelOf(service)
+        .map(label -> label + "." + SERVICES + between + "." + String.join(".", domain));
+  }
+
+  boolean contains(Query query) {
+    int size = query.labels.size();
+    return size >= domain.size() && query.labels.subList(size - domain.size(), size).equals(domain);
+  }
+
+  /** Writes the records for a question that this zone {@link #contains}. */
+  Rcode answer(Query query, ResponseWriter out) {
+    List<String> name = query.labels.subList(0, query.labels.size() - domain.size());
+    Rcode rcode = name.isEmpty() ? apex(query.type, out) : below(name, query.type, out);
+    if (rcode != Rcode.SERVFAIL && !out.hasAnswers() && !out.isTruncated()) {
+      // Tells resolvers how long they may remember that there is nothing (RFC 2308).
+      int apex = query.offsetOfLabel(name.size());
+      out.add(Section.AUTHORITY, apex, Wire.SOA, soa(apex));
+    }
+    return rcode;
+  }
+
+  private Rcode apex(int type, ResponseWriter out) {
+    int apex = Wire.HEADER_BYTES;
+    if (type == Wire.SOA || type == Wire.ANY) {
+      out.add(Section.ANSWER, apex, Wire.SOA, soa(apex));
+    } else if (type == Wire.NS) {
+      out.add(Section.ANSWER, apex, Wire.NS, child(SERVER, apex));
+    }
+    return Rcode.NOERROR;
+  }
+
+  private byte[] soa(int apex) {
+    byte[] primary = child(SERVER, apex);
+    byte[] mailbox = child("hostmaster", apex);
+    return ByteBuffer.allocate(primary.length + mailbox.length + 5 * Integer.BYTES)
+        .put(primary)
+        .put(mailbox)
+        .putInt((int) index.view().revision())
+        .putInt(REFRESH_SECONDS)
+        .putInt(RETRY_SECONDS)
+        .putInt(EXPIRE_SECONDS)
+        .putInt(ttlSeconds)
+        .array();
+  }
+
+  /** Encodes the name that has one label before the name at an offset. */
+  private static byte[] child(String label, int parentOffset) {
+    byte[] alone = Wire.name(List.of(label));
+    return ByteBuffer.allocate(alone.length + 1)
+        .put(alone, 0, alone.length - 1)
+        .putShort((short) (Wire.POINTER | parentOffset))
+        .array();
+  }
+
+  private Rcode below(List<String> name, int type, ResponseWriter out) {
+    List<String> rest = name.subList(0, name.size() - 1);
+    String top = name.get(rest.size());
+    if (top.equals(datacenter) && rest.isEmpty()) {
+      return Rcode.NOERROR;
+    }
+    if (top.equals(datacenter) && rest.get(rest.size() - 1).equals(SERVICES)) {
+      return below(rest, type, out);
+    }
+    if (top.equals(SERVICES)) {
+      return rest.isEmpty() ? Rcode.NOERROR : service(Namespace.DEFAULT, rest, type, out);
+    }
+    if (top.equals(Records.ADDRESSES) && rest.size() <= 1) {
+      return rest.isEmpty() ? Rcode.NOERROR : address(rest.get(0), type, out);
+    }
+    if (top.equals(SERVER) && rest.isEmpty()) {
+      server.answerAddresses(type, out, random);
+      return Rcode.NOERROR;
+    }
+    return top.equals(SERVER) ? inNamespace(rest, type, out) : Rcode.NXDOMAIN;
+  }
+
+  /** Answers for the labels before {@code ns}, of which there is at least one. */
+  private Rcode inNamespace(List<String> name, int type, ResponseWriter out) {
+    int size = name.size();
+    if (!Namespace.isName(name.get(size - 1))
+        || (size > 1 && !name.get(size - 2).equals(SERVICES))) {
+      return Rcode.NXDOMAIN;
+    }
+    return size <= 2
+        ? Rcode.NOERROR
+        : service(new Namespace(name.get(size - 1)), name.subList(0, size - 2), type, out);
+  }
+
+  private static Rcode address(String hex, int type, ResponseWriter out) {
+    if ((hex.length() != 8 && hex.length() != 32) || !hex.chars().allMatch(HexFormat::isHexDigit)) {
+      return Rcode.NXDOMAIN;
+    }
+    int own = hex.length() == 8 ? Wire.A : Wire.AAAA;
+    if (type == own || type == Wire.ANY) {
+      out.add(Section.ANSWER, Wire.HEADER_BYTES, own, HexFormat.of().parseHex(hex));
+    }
+    return Rcode.NOERROR;
+  }
+
+  /** Answers for the labels before {@code service}, of which there is at least one. */
+  private Rcode service(Namespace namespace, List<String> name, int type, ResponseWriter out) {
+    int size = name.size();
+    String first = name.get(0);
+    String last = name.get(size - 1);
+    if (size == 1 && last.equals(TCP)) {
+      return Rcode.NOERROR;
+    }
+    boolean plain = size == 1;
+    boolean underscored = size == 2 && last.equals(TCP) && first.startsWith("_");
+    boolean aboveSchemes = size == 2 && !underscored && first.equals(TCP);
+    boolean scheme = size == 3 && name.get(1).equals(TCP) && first.startsWith("_");
+    if (!plain && !underscored && !aboveSchemes && !scheme) {
+      return tagged(namespace, name, type, out);
+    }
+    CatalogueView view = index.view();
+    Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
+    Records records =
+        service == null ? null : index.records(service, scheme ? first.substring(1) : null);
+    if (records == null) {
+      return absent(view);
+    }
+    if (plain) {
+      records.answerAddresses(type, out, random);
+    }
+    if (!aboveSchemes && (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers()))) {
+      records.answerServices(out, random);
+    }
+    return Rcode.NOERROR;
+  }
+
+  /** Answers for a name with a tag, which may have dots. */
+  private Rcode tagged(Namespace namespace, List<String> name, int type, ResponseWriter out) {
+    String first = name.get(0);
+    String last = name.get(name.size() - 1);
+    boolean underscored = name.size() == 2 && first.startsWith("_") && last.startsWith("_");
+    String tag =
+        underscored ? last.substring(1) : String.join(".", name.subList(0, name.size() - 1));
+    CatalogueView view = index.view();
+    Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
+    Records records = service == null ? null : index.recordsOf(service).withTag(service, tag);
+    if (records == null) {
+      return absent(view);
+    }
+    if (!underscored) {
+      records.answerAddresses(type, out, random);
+    }
+    if (type == Wire.SRV || (type == Wire.ANY && !out.hasAnswers())) {
+      records.answerServices(out, random);
+    }
+    return Rcode.NOERROR;
+  }
+
+  /** SERVFAIL sends a resolver to the next member, which may know the service. */
+  private static Rcode absent(CatalogueView view) {
+    return view.loaded() && !view.incomplete() ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
+  }
+}

@@ -1,0 +1,219 @@
+package io.mooring.registry.api;
+
+import static io.mooring.testing.JsonClient.base64;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.registry.api.CatalogueRoutes.Route;
+import io.mooring.testing.CatalogueClient;
+import io.mooring.testing.CatalogueClient.Lines;
+import io.mooring.testing.TestNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The access table of the catalogue: every route, called by each kind of caller. bob has no
+ * permissions, rita may read the instances of pay, and ann may also read and write their control
+ * keys, and the namespace test. A route without a row fails the test.
+ */
+class CatalogueAccessTest {
+
+  private static final String CONTROL = "/mooring/registry/control/";
+  private static final String PAY = "{'service':'pay','id':'p','by':'mallory'}";
+  private static final String DB = "'service':'db','id':'d'";
+  private static final String TEST = ",'namespace':'test'";
+
+  /** The statuses for nobody, a bad token, bob, rita, ann and root. */
+  private record Row(Route route, String query, String body, String statuses) {}
+
+  private static final String ANY_USER = "401 401 200 200 200 200";
+  private static final String ANN = "401 401 403 403 200 200";
+  private static final String ROOT = "401 401 403 403 403 200";
+
+  private static final List<Row> TABLE =
+      List.of(
+          new Row(Route.SERVICES, "", "", ANY_USER),
+          new Row(Route.INSTANCES, "?ttl=true", "", ANY_USER),
+          new Row(Route.INSTANCES, "?held=true", "", ANY_USER),
+          new Row(Route.CHANGES, "", "", ANY_USER),
+          new Row(Route.WATCH, "", "", ANY_USER),
+          new Row(Route.CONTROLS, "", "", ANY_USER),
+          new Row(Route.SKIPPED, "", "", ANY_USER),
+          new Row(Route.PREFIXES, "", "", ANY_USER),
+          new Row(Route.NAMESPACES, "", "", ANY_USER),
+          new Row(Route.PROBLEMS, "", "", ANY_USER),
+          new Row(Route.PROMETHEUS, "", "", ANY_USER),
+          new Row(Route.WEIGHT, "", "{'service':'pay','id':'p','weight':3}", ANN),
+          new Row(
+              Route.REGISTER,
+              "",
+              "{" + DB + TEST + ",'endpoints':['tcp://h:1'],'checks':[{'ttl':'1h'}]}",
+              ANN),
+          new Row(
+              Route.REGISTER,
+              "",
+              "{" + DB + ",'endpoints':['tcp://h:1'],'checks':[{'ttl':'1h'}]}",
+              ROOT),
+          new Row(Route.RENEW, "", "{" + DB + TEST + "}", ANN),
+          new Row(Route.RENEW, "", "{" + DB + "}", ROOT),
+          new Row(Route.DEREGISTER, "", "{" + DB + TEST + "}", ANN),
+          new Row(Route.DEREGISTER, "", "{" + DB + "}", ROOT),
+          new Row(Route.DRAIN, "", PAY, ANN),
+          new Row(Route.DRAIN, "", "{'service':'secret','id':'s'}", ROOT),
+          new Row(Route.UNDRAIN, "", "{'service':'pay','id':'p'}", ANN),
+          new Row(Route.UNDRAIN, "", "{'service':'secret','id':'none'}", ROOT),
+          new Row(Route.DELETE_CONTROL, "?service=pay&id=p", "", ANN),
+          new Row(Route.DELETE_CONTROL, "?service=secret&id=none", "", ROOT));
+
+  private static TestNode node;
+  private static CatalogueClient nobody;
+  private static CatalogueClient root;
+  private static String afterEnabling;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) {
+    node = TestNode.start(directory, "memory", "--bcrypt-cost=4");
+    nobody = new CatalogueClient(node.clientPort());
+    root = nobody;
+    nobody.register("pay", "p", "east", 0);
+    nobody.put("/services/pay/hidden", "{'Addr':'h:1'}", 0);
+    nobody.register("secret", "s", "east", 0);
+    nobody.put("/microservices/secret/junk", "?", 0);
+    nobody.put(CONTROL + "secret/s", "{'weight':5}", 0);
+    Stream.of("root", "bob", "rita", "ann").forEach(CatalogueAccessTest::addUser);
+    grant("rita", "READ", "/microservices/pay/");
+    grant("ann", "READ", "/microservices/pay/");
+    grant("ann", "READWRITE", CONTROL + "pay/");
+    grant("ann", "READWRITE", "/namespaces/test/");
+    try (Lines anonymous = nobody.watch("")) {
+      anonymous.next();
+      nobody.rpc("auth/enable", "{}");
+      root = as("root");
+      root.register("secret", "later", "east", 0);
+      afterEnabling = anonymous.nextChange();
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  private static void addUser(String name) {
+    root.rpc("auth/user/add", "{'name':'" + name + "','password':'p'}");
+    root.rpc("auth/role/add", "{'name':'" + name + "'}");
+    root.rpc("auth/user/grant", "{'user':'" + name + "','role':'" + name + "'}");
+  }
+
+  private static String range(String directory) {
+    String end = directory.substring(0, directory.length() - 1) + "0";
+    return "'key':'" + base64(directory) + "','range_end':'" + base64(end) + "'";
+  }
+
+  private static void grant(String role, String type, String directory) {
+    String permission = "{'permType':'" + type + "'," + range(directory) + "}";
+    root.rpc("auth/role/grant", "{'name':'" + role + "','perm':" + permission + "}");
+  }
+
+  private static CatalogueClient as(String user) {
+    String login = "{'name':'" + user + "','password':'p'}";
+    return nobody.with(
+        "Authorization", "Bearer " + nobody.rpc("auth/authenticate", login).getString("token"));
+  }
+
+  @Test
+  void onlyPermittedCallersGetPast() {
+    assertThat(TABLE).extracting(Row::route).contains(Route.values());
+    List<CatalogueClient> callers =
+        List.of(
+            nobody,
+            nobody.with("Authorization", "AAAAAAAAAAAAAAAAAAAAAAAA.1"),
+            as("bob"),
+            as("rita"),
+            as("ann"),
+            root);
+    for (Row row : TABLE) {
+      String line = row.route.method + " " + row.route.path + row.query;
+      assertThat(callers.stream().map(caller -> statusOf(caller, line, row.body)))
+          .as("%s", row)
+          .containsExactly(row.statuses.split(" "));
+    }
+  }
+
+  @Test
+  void aUserSeesOnlyTheKeysThatItMayRead() {
+    CatalogueClient bob = as("bob");
+    CatalogueClient rita = as("rita");
+    for (String list : List.of("services", "instances", "changes", "controls", "skipped")) {
+      assertThat(root.get(list).encode()).contains("secret");
+      assertThat(rita.get(list).encode()).doesNotContain("secret", "hidden");
+      assertThat(bob.get(list).getJsonArray(list)).isEmpty();
+    }
+    assertThat(rita.get("services").getMap())
+        .containsEntry("totalInstances", 1)
+        .containsEntry("totalSkipped", 0);
+    assertThat(rita.each("instances?service=pay&id=hidden", "id")).isEmpty();
+
+    CatalogueClient ann = as("ann");
+    assertThat(ann.call("POST drain", PAY).getJsonObject("control").getString("by"))
+        .isEqualTo("ann");
+    assertThat(rita.each("instances", "status")).containsExactly("DRAINED");
+    assertThat(rita.each("instances", "control")).containsOnlyNulls();
+    assertThat(ann.outcome("POST drain", "{'service':'pay','id':'hidden'}")).startsWith("404");
+  }
+
+  @Test
+  void aStreamFollowsThePermissionsOfItsUser() {
+    assertThat(afterEnabling).as("a stream without a user ends").isEqualTo("error");
+    addUser("eve");
+    grant("eve", "READ", "/microservices/a/");
+    try (Lines lines = as("eve").watch("")) {
+      root.register("b", "unseen", "east", 0);
+      root.register("a", "seen", "east", 0);
+      assertThat(lines.nextChange()).isEqualTo("arrived seen");
+
+      root.rpc("auth/role/revoke", "{'role':'eve'," + range("/microservices/a/") + "}");
+      grant("eve", "READ", "/microservices/c/");
+      root.register("a", "revoked", "east", 0);
+      root.register("c", "granted", "east", 0);
+      assertThat(lines.nextChange()).isEqualTo("arrived granted");
+
+      root.rpc("auth/user/delete", "{'name':'eve'}");
+      root.register("c", "late", "east", 0);
+      assertThat(lines.nextChange()).isEqualTo("error");
+    }
+  }
+
+  private static String statusOf(CatalogueClient caller, String line, String body) {
+    HttpResponse<InputStream> response = caller.open(line, body);
+    try (InputStream unread = response.body()) {
+      return Integer.toString(response.statusCode());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void aProgramMaySendItsPasswordUntilThatChanges() {
+    addUser("prometheus");
+    grant("prometheus", "READ", "/microservices/pay/");
+    Function<String, CatalogueClient> with =
+        login -> nobody.with("Authorization", "Basic " + base64(login));
+    assertThat(with.apply("prometheus:p").each("services", "name")).containsExactly("pay");
+    for (String wrong : List.of("prometheus:q", "prometheus", "nobody:p", ":")) {
+      assertThat(with.apply(wrong).outcome("GET services", "")).as(wrong).startsWith("401");
+    }
+    root.rpc("auth/user/changepw", "{'name':'prometheus','password':'q'}");
+    assertThat(with.apply("prometheus:p").outcome("GET services", "")).startsWith("401");
+    assertThat(with.apply("prometheus:q").each("services", "name")).containsExactly("pay");
+  }
+}
