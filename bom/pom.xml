@@ -66,6 +66,37 @@
         <artifactId>mooring-node</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <!-- Internal: the layers that mooring-node brings. They have no supported package. -->
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node-base</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node-consensus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node-store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node-registry</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-node-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>io.mooring</groupId>
         <artifactId>mooring-client</artifactId>

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-node</artifactId>
+      <artifactId>mooring-node-registry</artifactId>
     </dependency>
     <dependency>
       <!-- A filter's regular expression is the caller's, so it must run in linear time. -->

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-node</artifactId>
+      <artifactId>mooring-node-registry</artifactId>
     </dependency>
   </dependencies>
 

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-node</artifactId>
+      <artifactId>mooring-node-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-node</artifactId>
+      <artifactId>mooring-node-base</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

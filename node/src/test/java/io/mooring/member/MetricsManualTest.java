@@ -80,7 +80,7 @@ class MetricsManualTest {
   void theManualHasEveryNameOfTheSources() {
     List<String> names =
         Sources.javaFiles().stream()
-            .filter(file -> Sources.name(file).startsWith("node/src/main/"))
+            .filter(file -> Sources.name(file).matches("node/(\\w+/)?src/main/.*"))
             .flatMap(file -> NAME_IN_SOURCE.matcher(Sources.read(file)).results())
             .map(name -> "| `" + name.group(1))
             .toList();

@@ -26,7 +26,7 @@ final class SourceRules {
 
   private static final String NOWHERE = "(?!)";
   private static final String TESTS = "/src/test/|^bench/";
-  private static final String NOT_NODE = "^(?!node/src/main/)";
+  private static final String NOT_NODE = "^(?!node/(\\w+/)?src/main/)";
 
   /** The modules that no simulation runs. */
   private static final String TOOLS = "^(cli|testkit|client)/|";

@@ -413,9 +413,12 @@ enum Mutant {
 
   /** Returns the source file of the changed class. */
   Path file() {
-    return Sources.root()
-        .resolve(className.startsWith("api.") ? "storage-common" : "node")
-        .resolve("src/main/java/io/mooring/" + className.replace('.', '/') + ".java");
+    String path = "src/main/java/io/mooring/" + className.replace('.', '/') + ".java";
+    return Sources.modules().stream()
+        .map(module -> module.resolve(path))
+        .filter(Files::exists)
+        .findFirst()
+        .orElseThrow(() -> new IllegalStateException("no module has the class " + className));
   }
 
   /** Returns the source text of the class with the bug. */
