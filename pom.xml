@@ -651,6 +651,36 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <plugin>
+        <!--
+          The commit, which the module cli packs; without Git the file is empty. This plugin makes
+          Maven resolve a module's test dependencies, so it cannot run in cli: the launcher's build
+          makes no jars of tests.
+        -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>commit</id>
+            <inherited>false</inherited>
+            <phase>generate-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <mkdir dir="${project.build.directory}/commit"/>
+                <exec executable="git" dir="${project.basedir}" failifexecutionfails="false"
+                      output="${project.build.directory}/commit/commit" errorproperty="git.error">
+                  <arg line="--git-dir=.git --work-tree=. describe --always --dirty --abbrev=8 --exclude=*"/>
+                </exec>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>

@@ -147,29 +147,17 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <!-- The commit, for `mooring version`; the root pom writes it. -->
+        <directory>../target/commit</directory>
+        <targetPath>io/mooring/cli/process</targetPath>
+      </resource>
+    </resources>
     <plugins>
-      <plugin>
-        <!-- The commit, for `mooring version`. Without Git the file is empty. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <phase>process-classes</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <exec executable="git" dir="${project.basedir}" failifexecutionfails="false"
-                      output="${project.build.outputDirectory}/io/mooring/cli/process/commit"
-                      errorproperty="git.error">
-                  <arg line="--git-dir=../.git --work-tree=.. describe --always --dirty --abbrev=8 --exclude=*"/>
-                </exec>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <!-- The program: one jar, target/mooring.jar, beside the plain one that others build on. -->
         <groupId>org.apache.maven.plugins</groupId>
