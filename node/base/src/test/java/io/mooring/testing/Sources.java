@@ -25,7 +25,7 @@ public final class Sources {
     return at;
   }
 
-  /** Returns the directories of the modules, also of those beneath {@code client} and {@code node}. */
+  /** Returns the directories of the modules, also of those beneath another. */
   public static List<Path> modules() {
     try (Stream<Path> found = Files.walk(root(), 2)) {
       return found
