@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import io.mooring.cli.auth.AuthCommand;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.cli.cluster.ClusterCommand;
 import io.mooring.cli.cluster.DemoCommand;
@@ -8,16 +9,15 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.importing.ImportCommand;
-import io.mooring.cli.inspect.AuthCommand;
-import io.mooring.cli.inspect.DeregisterCommand;
 import io.mooring.cli.inspect.HealthCommand;
-import io.mooring.cli.inspect.RegisterCommand;
-import io.mooring.cli.inspect.ServicesCommand;
 import io.mooring.cli.inspect.StatusCommand;
 import io.mooring.cli.keys.DelCommand;
 import io.mooring.cli.keys.GetCommand;
 import io.mooring.cli.keys.PutCommand;
 import io.mooring.cli.keys.WatchCommand;
+import io.mooring.cli.registry.DeregisterCommand;
+import io.mooring.cli.registry.RegisterCommand;
+import io.mooring.cli.registry.ServicesCommand;
 import io.mooring.cli.snapshot.SnapshotCommand;
 import io.mooring.config.ConfigException;
 import io.mooring.config.Nearest;

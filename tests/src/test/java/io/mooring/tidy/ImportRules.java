@@ -29,7 +29,8 @@ final class ImportRules {
       # the program
       server
       cli
-      cli.cert   cli.cluster   cli.importing   cli.inspect   cli.keys   cli.snapshot
+      cli.auth  cli.cert  cli.cluster  cli.importing  cli.inspect  cli.keys  cli.registry
+      cli.snapshot
       cli.process
       cli.command   cli.plugin
 

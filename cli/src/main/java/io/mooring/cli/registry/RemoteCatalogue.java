@@ -1,4 +1,4 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.registry;
 
 import io.mooring.catalogue.CatalogueIndex;
 import io.mooring.catalogue.CatalogueView;

@@ -1,4 +1,4 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.auth;
 
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;

@@ -1,4 +1,4 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.registry;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;

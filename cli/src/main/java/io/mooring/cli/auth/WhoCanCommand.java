@@ -1,4 +1,4 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.auth;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Role;

@@ -1,4 +1,4 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.registry;
 
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;

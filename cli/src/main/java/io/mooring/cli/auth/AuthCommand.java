@@ -1,4 +1,4 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.auth;
 
 import picocli.CommandLine;
 
