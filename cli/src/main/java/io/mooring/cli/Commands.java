@@ -15,6 +15,7 @@ import io.mooring.cli.keys.DelCommand;
 import io.mooring.cli.keys.GetCommand;
 import io.mooring.cli.keys.PutCommand;
 import io.mooring.cli.keys.WatchCommand;
+import io.mooring.cli.registry.ControlCommand;
 import io.mooring.cli.registry.DeregisterCommand;
 import io.mooring.cli.registry.RegisterCommand;
 import io.mooring.cli.registry.ServicesCommand;
@@ -44,6 +45,9 @@ public final class Commands {
           ServicesCommand.class,
           RegisterCommand.class,
           DeregisterCommand.class,
+          ControlCommand.Drain.class,
+          ControlCommand.Undrain.class,
+          ControlCommand.Weight.class,
           StatusCommand.class,
           HealthCommand.class,
           DemoCommand.class,

@@ -127,6 +127,47 @@ class ServicesCommandTest {
   }
 
   @Test
+  void anInstanceOfAnyLayoutIsDrainedAndWeighted() {
+    start();
+    terminal.output("register pay grpc://10.0.0.7:9000 --id a+ü&b -n test");
+    api.register("cart", "b", "east", 0);
+
+    assertThat(terminal.output("drain pay a+ü&b -n test --reason", "bad disk"))
+        .isEqualTo("pay a+ü&b is DRAINED\n");
+    assertThat(api.each("controls?namespace=test", "reason")).containsExactly("bad disk");
+    assertThat(terminal.output("weight pay a+ü&b 7 -n test")).endsWith("has the weight 7\n");
+    assertThat(terminal.output("undrain pay a+ü&b -n test")).endsWith("is UP\n");
+    assertThat(listed("services -n test", "weight")).containsExactly(7);
+    terminal.output("weight pay a+ü&b reset -n test");
+    assertThat(api.each("controls?namespace=test", "id")).isEmpty();
+    assertThat(terminal.err()).isEmpty();
+
+    assertThat(terminal.output("drain cart b")).contains("DRAINED");
+    assertThat(terminal.err()).contains("still call it");
+    terminal.output("del --prefix /microservices/");
+    assertThat(terminal.output("undrain cart b")).isEqualTo("cart b is not registered now\n");
+    assertThat(api.each("controls", "id")).isEmpty();
+  }
+
+  @Test
+  void aDrainOfAMistypedNameChangesNothingAndNamesTheNearest() {
+    start();
+    api.register("cart", "east-1", "east", 0);
+    api.register("cart", "west-2", "west", 0);
+
+    assertThat(terminal.run("drain crat east-1")).isEqualTo(3);
+    assertThat(terminal.run("undrain cart west2")).isEqualTo(3);
+    assertThat(terminal.run("weight cart east-1 5 -n test")).isEqualTo(3);
+    assertThat(terminal.err().lines())
+        .containsExactly(
+            "mooring: the namespace default has no service crat; did you mean cart?",
+            "mooring: cart has no instance west2; did you mean west-2? There are east-1, west-2",
+            "mooring: the namespace test has no service cart; see --namespace");
+    assertThatThrownBy(() -> terminal.run("weight cart east-1 0")).hasMessageContaining("drain");
+    assertThat(api.each("controls", "id")).isEmpty();
+  }
+
+  @Test
   void anInstanceIsRegisteredInANamespaceByAUserWithItsRole() {
     start("--bcrypt-cost=4");
     for (String user : List.of("root", "ann")) {
@@ -147,6 +188,9 @@ class ServicesCommandTest {
     assertThat(terminal.output("services -n test --user ann:p"))
         .containsPattern("db +10.0.0.7:5432 +UP .*eu-1");
     assertThat(listed("services --user root:p", "name")).isEmpty();
+    assertThatThrownBy(() -> terminal.run("drain db 10.0.0.7:5432")).hasMessageContaining("--user");
+    assertThat(terminal.output("drain db 10.0.0.7:5432 -n test --user ann:p -w json"))
+        .contains("\"by\":\"ann\"");
     assertThat(terminal.run("deregister db 10.0.0.7:5432 -n test --user ann:p")).isZero();
     assertThat(terminal.run("deregister db 10.0.0.7:5432 -n test --user ann:p")).isEqualTo(3);
   }

@@ -1,9 +1,12 @@
 package io.mooring.cli.registry;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.SafeText;
 import io.mooring.client.internal.Endpoint;
+import io.mooring.client.internal.Namespace;
 import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.tls.ClientTls;
@@ -16,7 +19,10 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URL;
+import java.net.URLEncoder;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +30,14 @@ import org.jspecify.annotations.Nullable;
 /** Calls the JSON API of a member's catalogue, for what etcd's API cannot do. */
 final class CatalogueHttp {
 
-  private static final int MAX_BYTES = 1 << 20;
-  private static final int TIMEOUT_MS = 3_000;
+  private static final int MAX_BYTES = 64 << 20;
+  private static final int CONNECT_TIMEOUT_MS = 3_000;
 
-  /** A member answers a write within 15 s, if only with an error. */
-  private static final int WRITE_TIMEOUT_MS = 20_000;
+  /** For what a member knows by itself. */
+  private static final int LOCAL_TIMEOUT_MS = 3_000;
+
+  /** For what needs a leader. A member answers within 15 s, if only with an error. */
+  private static final int QUORUM_TIMEOUT_MS = 20_000;
 
   private record Answer(int status, JsonObject body) {}
 
@@ -42,7 +51,7 @@ final class CatalogueHttp {
    */
   static Optional<List<String>> prefixes(RemoteCluster cluster) {
     try {
-      Answer answer = call(cluster, "prefixes", null);
+      Answer answer = call(cluster, "prefixes", null, LOCAL_TIMEOUT_MS);
       if (answer.body.getValue("prefixes") instanceof JsonArray entries) {
         return Optional.of(entries.stream().map(String::valueOf).toList());
       }
@@ -55,45 +64,81 @@ final class CatalogueHttp {
   }
 
   /**
+   * Returns the items on all pages of a list.
+   *
+   * @param route also the name of the items in an answer, such as {@code instances}
+   * @throws StartException as {@link #post} does
+   */
+  static List<JsonObject> list(
+      RemoteCluster cluster, String route, Namespace namespace, Map<String, String> filter) {
+    StringBuilder first = new StringBuilder("?limit=1000&namespace=" + namespace.name());
+    filter.forEach((name, value) -> first.append(parameter(name, value)));
+    List<JsonObject> items = new ArrayList<>();
+    String query = first.toString();
+    while (true) {
+      JsonObject page = require(cluster, route, query, null);
+      page.getJsonArray(route).forEach(item -> items.add((JsonObject) item));
+      if (!(page.getValue("nextPage") instanceof String next)) {
+        return items;
+      }
+      query = first + parameter("page", next);
+    }
+  }
+
+  private static String parameter(String name, String value) {
+    return "&" + name + "=" + URLEncoder.encode(value, UTF_8).replace("+", "%20");
+  }
+
+  /**
    * Sends a request that may be repeated to the first endpoint that answers.
    *
    * @throws StartException with the member's reason if it refuses, or if none answers
    */
   static JsonObject post(RemoteCluster cluster, String route, JsonObject body) {
+    return require(cluster, route, "", body);
+  }
+
+  private static JsonObject require(
+      RemoteCluster cluster, String route, String query, @Nullable JsonObject body) {
+    String subject = body == null ? "" : route + ": ";
     try {
-      Answer answer = call(cluster, route, body);
-      if (answer.status == HttpURLConnection.HTTP_OK) {
-        return answer.body;
+      Answer answer = call(cluster, route + query, body, QUORUM_TIMEOUT_MS);
+      if (answer.status != HttpURLConnection.HTTP_OK) {
+        throw new StartException(subject + SafeText.message(reason(answer)));
       }
-      String reason =
-          answer.status != HttpURLConnection.HTTP_NOT_FOUND
-                  && answer.body.getValue("message") instanceof String text
-              ? text.replaceFirst("^(mooring|etcdserver): ", "")
-              : "the server is etcd, an older Mooring, or has no catalogue";
-      throw new StartException(route + ": " + SafeText.message(reason));
+      return answer.body;
     } catch (IOException e) {
+      String endpoints = String.join(", ", cluster.endpoints());
       throw new StartException(
-          route
-              + ": no member answers at "
-              + String.join(", ", cluster.endpoints())
-              + ": "
-              + e.getMessage());
+          subject + "no member answers at " + endpoints + ": " + e.getMessage());
     }
   }
 
-  private static Answer call(RemoteCluster cluster, String route, @Nullable JsonObject body)
+  private static String reason(Answer refusal) {
+    if (refusal.status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+      return "this needs --user and a password; a certificate is no user of the catalogue's API";
+    }
+    if (refusal.body.getValue("message") instanceof String text
+        && (refusal.status != HttpURLConnection.HTTP_NOT_FOUND || text.startsWith("mooring: "))) {
+      return text.replaceFirst("^(mooring|etcdserver): ", "");
+    }
+    return "the server is etcd, an older Mooring, or has no catalogue";
+  }
+
+  private static Answer call(
+      RemoteCluster cluster, String route, @Nullable JsonObject body, int timeoutMs)
       throws IOException {
     IOException failure = new IOException("the catalogue's API is not called over a Unix socket");
     for (String url : cluster.endpoints()) {
       try {
         if (Endpoint.parse(url, false).socketPath() == null) {
           String address = url + "/catalogue/v1/" + route;
-          Answer answer = send(open(cluster, address), body);
+          Answer answer = send(open(cluster, address, timeoutMs), body);
           AuthenticateRequest login = cluster.login();
           if (answer.status != HttpURLConnection.HTTP_UNAUTHORIZED || login == null) {
             return answer;
           }
-          HttpURLConnection again = open(cluster, address);
+          HttpURLConnection again = open(cluster, address, timeoutMs);
           again.setRequestProperty(
               "Authorization", cluster.call(Rpc.AUTHENTICATE, login).getToken());
           return send(again, body);
@@ -108,7 +153,6 @@ final class CatalogueHttp {
   private static Answer send(HttpURLConnection request, @Nullable JsonObject body)
       throws IOException {
     if (body != null) {
-      request.setReadTimeout(WRITE_TIMEOUT_MS);
       request.setDoOutput(true);
       request.setRequestProperty("Content-Type", "application/json");
       request.getOutputStream().write(body.toBuffer().getBytes());
@@ -126,11 +170,12 @@ final class CatalogueHttp {
     }
   }
 
-  private static HttpURLConnection open(RemoteCluster cluster, String url) throws IOException {
+  private static HttpURLConnection open(RemoteCluster cluster, String url, int timeoutMs)
+      throws IOException {
     HttpURLConnection request = (HttpURLConnection) new URL(url).openConnection(Proxy.NO_PROXY);
     request.setInstanceFollowRedirects(false);
-    request.setConnectTimeout(TIMEOUT_MS);
-    request.setReadTimeout(TIMEOUT_MS);
+    request.setConnectTimeout(CONNECT_TIMEOUT_MS);
+    request.setReadTimeout(timeoutMs);
     ClientTls tls = cluster.tls();
     if (tls != null && request instanceof HttpsURLConnection secure) {
       secure.setSSLSocketFactory(tls.sockets());

@@ -1,0 +1,61 @@
+package io.mooring.cli.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.config.Nearest;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The parts of a message that tell a user what to type instead, or next. */
+public final class Hints {
+
+  private static final int MAX_NAMES = 8;
+
+  private Hints() {}
+
+  /**
+   * Returns the end of a message about a name that does not exist: the nearest of the known names,
+   * and the first few of all. Empty if none is known.
+   */
+  public static String choices(String name, Collection<String> known) {
+    List<String> names = known.stream().map(SafeText::of).distinct().sorted().toList();
+    if (names.isEmpty()) {
+      return "";
+    }
+    String nearest = Nearest.hint(name, names, "");
+    if (names.size() == 1) {
+      return nearest.isEmpty() ? "; there is only " + names.get(0) : nearest;
+    }
+    String list = String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMES)));
+    String more = names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "";
+    return (nearest.isEmpty() ? "; there are " : nearest + " There are ") + list + more;
+  }
+
+  /**
+   * Returns a command line that a shell reads back as it is meant.
+   *
+   * @param command the words after {@code mooring} that need no quotes, options included
+   * @param operands any text
+   */
+  public static String command(String command, String... operands) {
+    boolean looksLikeOption = Stream.of(operands).anyMatch(it -> it.startsWith("-"));
+    return "mooring "
+        + command
+        + (looksLikeOption ? " --" : "")
+        + Stream.of(operands).map(it -> " " + quote(it)).collect(Collectors.joining());
+  }
+
+  /** Returns a text as one word of a shell, on one line. */
+  public static String quote(String text) {
+    if (text.matches("[\\w@%+:,./-][\\w@%+=:,./-]*")) {
+      return text;
+    }
+    if (SafeText.message(text).equals(text) && !text.contains("\n") && !text.contains("\t")) {
+      return "'" + text.replace("'", "'\\''") + "'";
+    }
+    return "$'" + HexFormat.of().withPrefix("\\x").formatHex(text.getBytes(UTF_8)) + "'";
+  }
+}

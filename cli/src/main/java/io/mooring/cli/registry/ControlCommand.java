@@ -1,0 +1,188 @@
+package io.mooring.cli.registry;
+
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Hints;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The commands that change an instance's control key: {@code mooring drain}, {@code undrain} and
+ * {@code weight}. They call the catalogue's API, which knows the instances of every protocol.
+ */
+public abstract class ControlCommand extends ClientCommand {
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "the service")
+  private String service = "";
+
+  @Parameters(index = "1", paramLabel = "ID", description = "as mooring services shows it")
+  private String id = "";
+
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+  /** The command {@code mooring drain}. */
+  @CommandLine.Command(
+      name = "drain",
+      description = {
+        "Takes an instance out of service, until undrain.",
+        "",
+        "It keeps running and stays registered, with the status DRAINED. The exit code is 3 if"
+            + " there is no such instance."
+      })
+  public static final class Drain extends ControlCommand {
+
+    @Option(names = "--reason", order = 1, paramLabel = "TEXT", description = "for other operators")
+    private @Nullable String reason;
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      // With authentication, the member records the user instead.
+      String by = invocation.environment().get("USER");
+      return change(cluster, invocation, "drain", JsonObject.of("reason", reason, "by", by));
+    }
+
+    @Override
+    String outcome(RemoteCluster cluster) {
+      return "is DRAINED";
+    }
+  }
+
+  /** The command {@code mooring undrain}. */
+  @CommandLine.Command(
+      name = "undrain",
+      description = {
+        "Ends the drain of an instance.",
+        "",
+        "This also works after the instance has left. The exit code is 3 if there is neither such"
+            + " an instance nor such a drain."
+      })
+  public static final class Undrain extends ControlCommand {
+
+    private static final int SETTLE_ATTEMPTS = 50;
+    private static final int SETTLE_PAUSE_MS = 100;
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      return change(cluster, invocation, "undrain", new JsonObject());
+    }
+
+    /** The members move the instance's key a moment after the control key has changed. */
+    @Override
+    String outcome(RemoteCluster cluster) {
+      for (int attempt = 0; attempt < SETTLE_ATTEMPTS; attempt++) {
+        JsonObject instance = instance(cluster);
+        if (instance == null) {
+          return "is not registered now";
+        }
+        if (!instance.getString("status").equals("DRAINED")) {
+          return "is " + instance.getString("status");
+        }
+        cluster.pause(SETTLE_PAUSE_MS);
+      }
+      return "has no operator's drain, but is still DRAINED: it may have set that status itself";
+    }
+  }
+
+  /** The command {@code mooring weight}. */
+  @CommandLine.Command(
+      name = "weight",
+      description = {
+        "Changes the share of calls that an instance gets.",
+        "",
+        "The share is its weight in proportion to the others, which mooring services shows. The"
+            + " exit code is 3 if there is no such instance."
+      })
+  public static final class Weight extends ControlCommand {
+
+    @Parameters(
+        index = "2",
+        paramLabel = "WEIGHT",
+        description = "a number from 1, or reset for the weight that it has registered")
+    private String weight = "";
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      JsonObject arguments = new JsonObject();
+      if (weight.equals("0")) {
+        throw UsageException.invalid("weight", weight, "for no calls at all, use mooring drain");
+      }
+      if (!weight.equals("reset")) {
+        arguments.put("weight", Values.number("weight", weight, 1, Integer.MAX_VALUE));
+      }
+      return change(cluster, invocation, "weight", arguments);
+    }
+
+    @Override
+    String outcome(RemoteCluster cluster) {
+      return weight.equals("reset") ? "has its registered weight" : "has the weight " + weight;
+    }
+  }
+
+  /** Returns what the instance is after the change, as the end of a sentence about it. */
+  abstract String outcome(RemoteCluster cluster);
+
+  /** Calls a route for the instance, and prints what the instance is afterwards. */
+  final int change(
+      RemoteCluster cluster, Invocation invocation, String route, JsonObject arguments) {
+    if (service.isEmpty() || id.isEmpty()) {
+      throw UsageException.invalid(route + ": NAME and ID must not be empty");
+    }
+    boolean exists = instance(cluster) != null;
+    if (!exists && !(route.equals("undrain") && hasOrphanedDrain(cluster))) {
+      invocation.err().println("mooring: " + describeAbsence(cluster));
+      return NOT_FOUND;
+    }
+    arguments.put("namespace", namespace.get().name()).put("service", service).put("id", id);
+    JsonObject answer = CatalogueHttp.post(cluster, route, arguments);
+    String line = SafeText.of(service) + " " + SafeText.of(id) + " " + outcome(cluster);
+    invocation.out().println(json() ? SafeText.json(answer) : line);
+    if (answer.getValue("warning") instanceof String warning) {
+      invocation.err().println("mooring: " + SafeText.message(warning));
+    }
+    return 0;
+  }
+
+  final @Nullable JsonObject instance(RemoteCluster cluster) {
+    List<JsonObject> found = list(cluster, "instances", Map.of("service", service, "id", id));
+    return found.isEmpty() ? null : found.get(0);
+  }
+
+  private boolean hasOrphanedDrain(RemoteCluster cluster) {
+    return list(cluster, "controls", Map.of("service", service, "orphaned", "true")).stream()
+        .anyMatch(control -> id.equals(control.getString("id")) && control.getBoolean("drain"));
+  }
+
+  /** Says which part of the name is wrong: the id, the service, or perhaps the namespace. */
+  private String describeAbsence(RemoteCluster cluster) {
+    List<String> ids = texts(list(cluster, "instances", Map.of("service", service)), "id");
+    if (!ids.isEmpty()) {
+      return "%s has no instance %s%s"
+          .formatted(SafeText.of(service), SafeText.of(id), Hints.choices(id, ids));
+    }
+    List<String> services = texts(list(cluster, "services", Map.of()), "name");
+    return "the namespace %s has no service %s%s"
+        .formatted(
+            namespace.get().name(),
+            SafeText.of(service),
+            services.isEmpty() ? "; see --namespace" : Hints.choices(service, services));
+  }
+
+  private List<JsonObject> list(RemoteCluster cluster, String route, Map<String, String> filter) {
+    return CatalogueHttp.list(cluster, route, namespace.get(), filter);
+  }
+
+  private static List<String> texts(List<JsonObject> objects, String field) {
+    return objects.stream().map(object -> object.getString(field)).toList();
+  }
+}
