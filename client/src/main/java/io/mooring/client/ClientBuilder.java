@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.internal.Endpoint;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.client.internal.Settings;
 import java.net.URI;
 import java.time.Duration;
@@ -99,7 +99,7 @@ public final class ClientBuilder {
    * @param name 1 to 63 small letters, digits and inner hyphens
    */
   public ClientBuilder namespace(String name) {
-    settings.namespace = new Namespace(name);
+    settings.namespace = new NamespaceKeys(name);
     return this;
   }
 

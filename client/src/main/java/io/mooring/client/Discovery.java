@@ -1,7 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -95,7 +95,7 @@ public final class Discovery implements AutoCloseable {
   }
 
   private Watcher watch(@Nullable Steps retries) {
-    String prefix = Namespace.prefix(client.namespace().serving(), name);
+    String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
     return client.watch(Watch.prefix(prefix).withListing(), new Follower(retries));
   }
 

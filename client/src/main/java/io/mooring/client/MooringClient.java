@@ -5,7 +5,7 @@ import io.mooring.api.mvccpb.Event;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.ExactlyOnce;
 import io.mooring.client.internal.LeaseKeeper;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.client.internal.Rpc;
 import io.mooring.client.internal.Settings;
 import io.mooring.client.internal.Subscription;
@@ -44,7 +44,7 @@ public final class MooringClient implements AutoCloseable {
   private final ExactlyOnce exactlyOnce;
   private final LatePuts latePuts;
   private final Registry registry;
-  private final Namespace namespace;
+  private final NamespaceKeys namespace;
   private final AtomicReference<Session> shared = new AtomicReference<>();
 
   MooringClient(Settings settings) {
@@ -348,7 +348,7 @@ public final class MooringClient implements AutoCloseable {
     transport.closeAndWait();
   }
 
-  Namespace namespace() {
+  NamespaceKeys namespace() {
     return namespace;
   }
 

@@ -5,7 +5,7 @@ import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +77,7 @@ final class Publication {
   private final Registrar registrar;
   private final MooringClient client;
   private final Steps steps;
-  private final Namespace keys;
+  private final NamespaceKeys keys;
 
   private State state = State.DUE;
   private @Nullable Registration owner;

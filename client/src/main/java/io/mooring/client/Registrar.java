@@ -2,7 +2,7 @@ package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.internal.LeaseKeeper;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -277,12 +277,13 @@ final class Registrar {
     }
 
     private Steps.Watching watch() {
-      Watch all = Watch.prefix(Namespace.prefix(client.namespace().control(), name)).withListing();
+      Watch all =
+          Watch.prefix(NamespaceKeys.prefix(client.namespace().control(), name)).withListing();
       return steps.watch(client, all, this::changed, this::failed);
     }
 
     private void changed(WatchUpdate update) {
-      int prefixLength = Namespace.prefix(client.namespace().control(), name).length();
+      int prefixLength = NamespaceKeys.prefix(client.namespace().control(), name).length();
       for (WatchEvent event : update.events()) {
         String id = event.key().toString().substring(prefixLength);
         Publication publication = publications.get(id);
@@ -303,7 +304,7 @@ final class Registrar {
           new MooringException(
               error.reason(),
               "cannot watch "
-                  + Namespace.prefix(client.namespace().control(), name)
+                  + NamespaceKeys.prefix(client.namespace().control(), name)
                   + ": "
                   + error.getMessage(),
               error);

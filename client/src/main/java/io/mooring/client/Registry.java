@@ -1,6 +1,6 @@
 package io.mooring.client;
 
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class Registry {
 
   private final MooringClient client;
   private final Registrar registrar;
-  private final Namespace keys;
+  private final NamespaceKeys keys;
 
   Registry(MooringClient client, Registrar registrar) {
     this.client = client;
@@ -89,8 +89,8 @@ public final class Registry {
    * logged and left out.
    */
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
-    Get serving = Get.prefix(Namespace.prefix(keys.serving(), checkName(name)));
-    Get standby = Get.prefix(Namespace.prefix(keys.standby(), name));
+    Get serving = Get.prefix(NamespaceKeys.prefix(keys.serving(), checkName(name)));
+    Get standby = Get.prefix(NamespaceKeys.prefix(keys.standby(), name));
     return client.executeAndDecode(
         Txn.of(serving, standby),
         done -> {

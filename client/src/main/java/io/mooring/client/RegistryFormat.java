@@ -6,7 +6,7 @@ import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -19,14 +19,14 @@ import java.util.stream.Stream;
 /**
  * The values of the registry, which programs in other languages read and write, too. A value has
  * the fields of Kratos, {@code Addr} for etcd's Go resolver, and {@code since} for {@link
- * Seniority}. {@link Namespace} has the keys.
+ * Seniority}. {@link NamespaceKeys} has the keys.
  */
 final class RegistryFormat {
 
   private RegistryFormat() {}
 
   static String key(String directory, ServiceInstance instance) {
-    return Namespace.key(directory, instance.name(), instance.id());
+    return NamespaceKeys.key(directory, instance.name(), instance.id());
   }
 
   /**
@@ -131,7 +131,8 @@ final class RegistryFormat {
       }
     }
     return builder
-        .status(directory.endsWith(Namespace.DEFAULT.serving()) ? Status.UP : standbyStatus(json))
+        .status(
+            directory.endsWith(NamespaceKeys.DEFAULT.serving()) ? Status.UP : standbyStatus(json))
         .build();
   }
 

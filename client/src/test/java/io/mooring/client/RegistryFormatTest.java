@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RegistryFormatTest {
 
-  private static final String SERVING = Namespace.DEFAULT.serving();
-  private static final String STANDBY = Namespace.DEFAULT.standby();
+  private static final String SERVING = NamespaceKeys.DEFAULT.serving();
+  private static final String STANDBY = NamespaceKeys.DEFAULT.standby();
 
   private static final ServiceInstance PAY =
       ServiceInstance.builder("pay", "grpc://10.0.0.7:9000")

@@ -1,9 +1,9 @@
 package io.mooring.metrics;
 
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Selection;
-import io.mooring.client.internal.Namespace;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.health.CheckMeter;
 import java.util.HashMap;

@@ -1,5 +1,6 @@
 package io.mooring.cli.auth;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
@@ -7,7 +8,7 @@ import io.mooring.cli.command.Values;
 import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,10 +52,10 @@ final class NamespaceRoleCommand implements Command {
     List<String> prefixes =
         namespace.isDefault()
             ? List.of(
-                namespace.serving(),
-                Namespace.RESERVED,
-                namespace.config(),
-                namespace.clients(),
+                namespace.keys().serving(),
+                NamespaceKeys.RESERVED,
+                namespace.keys().config(),
+                namespace.keys().clients(),
                 CONSUL_KV)
             : List.of(namespace.root() + "/");
     try (RemoteCluster cluster = options.open(invocation)) {

@@ -1,6 +1,6 @@
 package io.mooring.cli.command;
 
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import picocli.CommandLine.Option;
 
 /** The namespace of the registry that a command concerns. A mixin of picocli. */

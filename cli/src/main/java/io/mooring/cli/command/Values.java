@@ -1,7 +1,7 @@
 package io.mooring.cli.command;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.client.Bytes;
-import io.mooring.client.internal.Namespace;
 import io.mooring.config.GoDuration;
 import java.time.Duration;
 import java.util.Locale;
@@ -40,7 +40,7 @@ public final class Values {
       throw UsageException.invalid(
           "namespace", text, "must be 1 to 63 small letters, digits and inner hyphens");
     }
-    return new Namespace(text);
+    return Namespace.of(text);
   }
 
   /** Returns an argument as UTF-8, unless the JVM has replaced bytes that it could not decode. */

@@ -2,6 +2,7 @@ package io.mooring.cli.registry;
 
 import io.mooring.catalogue.CatalogueIndex;
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
@@ -10,7 +11,6 @@ import io.mooring.client.GetResult;
 import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringException;
-import io.mooring.client.internal.Namespace;
 import io.mooring.config.catalogue.Source;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
       RemoteCluster cluster, List<Source> all, Namespace namespace, @Nullable String service) {
     CatalogueIndex index = new CatalogueIndex(all, Long.MAX_VALUE);
     List<Source> sources =
-        all.stream().filter(it -> it.isIn(namespace) && !it.equals(Source.ALIVE)).toList();
+        all.stream().filter(it -> it.isIn(namespace.keys()) && !it.equals(Source.ALIVE)).toList();
     List<String> denied = new ArrayList<>();
     long revision = 0;
     for (Source source : sources) {

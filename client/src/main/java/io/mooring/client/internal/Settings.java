@@ -30,7 +30,7 @@ public final class Settings implements Cloneable {
   public String password = "";
   public @Nullable TlsSource tls;
   public long sessionTtlSeconds = 15;
-  public Namespace namespace = Namespace.DEFAULT;
+  public NamespaceKeys namespace = NamespaceKeys.DEFAULT;
 
   /** Null for that of the namespace. */
   public @Nullable ByteString slotPrefix;

@@ -1,6 +1,6 @@
 package io.mooring.dialect.consul;
 
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.Exchange;
 import io.mooring.eventloop.Loop;
 import io.mooring.service.call.CallContext;
@@ -79,7 +79,7 @@ record Call(Exchange exchange, Site site, String rest, Map<String, List<String>>
     if (!Namespace.isName(name)) {
       throw Exchange.invalid("Invalid namespace");
     }
-    return new Namespace(name);
+    return Namespace.of(name);
   }
 
   /** Returns the name of the caller's node. */

@@ -2,9 +2,9 @@ package io.mooring.dialect.consul;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.client.internal.Namespace;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.Exchange;
 import io.mooring.dialect.FoldedNames;

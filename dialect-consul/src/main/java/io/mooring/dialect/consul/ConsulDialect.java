@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.config.DialectSettings;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.RegistryAccess;
@@ -26,7 +27,7 @@ public final class ConsulDialect implements Dialect {
   public Server open(DialectSettings settings) {
     Site site =
         new Site(
-            settings.namespace(),
+            Namespace.of(settings.namespace()),
             settings.option(ConsulFlags.DATACENTER),
             settings.option(ConsulFlags.NODES).equals("shared"));
     CatalogRoutes.Shared lists = new CatalogRoutes.Shared();

@@ -2,7 +2,7 @@ package io.mooring.dialect.consul;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.Event;
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.local.LocalClient;

@@ -20,7 +20,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.Exchange;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;

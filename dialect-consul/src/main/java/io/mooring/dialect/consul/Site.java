@@ -1,7 +1,7 @@
 package io.mooring.dialect.consul;
 
 import io.mooring.api.error.Code;
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.Exchange;
 import java.util.Set;
 

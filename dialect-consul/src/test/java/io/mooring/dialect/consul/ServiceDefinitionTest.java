@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.HealthCheck;
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.regex.Matcher;

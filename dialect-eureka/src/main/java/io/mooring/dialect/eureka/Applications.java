@@ -2,10 +2,10 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.Status;
 import io.mooring.catalogue.Tally;
-import io.mooring.client.internal.Namespace;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.HttpReply;

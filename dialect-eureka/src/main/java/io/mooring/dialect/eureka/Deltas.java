@@ -2,7 +2,7 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.History;
-import io.mooring.client.internal.Namespace;
+import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;

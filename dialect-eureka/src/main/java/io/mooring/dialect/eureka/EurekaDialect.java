@@ -1,5 +1,6 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.config.DialectSettings;
 import io.mooring.dialect.Dialect;
 import java.util.List;
@@ -15,8 +16,8 @@ public final class EurekaDialect implements Dialect {
 
   @Override
   public Server open(DialectSettings settings) {
-    Applications applications = new Applications(settings.namespace());
-    Deltas deltas = new Deltas(settings.namespace(), applications);
+    Applications applications = new Applications(Namespace.of(settings.namespace()));
+    Deltas deltas = new Deltas(Namespace.of(settings.namespace()), applications);
     List<Peer.Address> peers =
         Stream.of(settings.option(EurekaFlags.PEERS).split(","))
             .filter(url -> !url.isEmpty())
@@ -28,9 +29,11 @@ public final class EurekaDialect implements Dialect {
           registry,
           applications,
           deltas,
-          new Instances(registry, settings.namespace()),
+          new Instances(registry, Namespace.of(settings.namespace())),
           first
-              ? peers.stream().map(url -> Peer.start(registry, settings.namespace(), url)).toList()
+              ? peers.stream()
+                  .map(url -> Peer.start(registry, Namespace.of(settings.namespace()), url))
+                  .toList()
               : List.of());
     };
   }

@@ -4,9 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;
@@ -47,7 +48,9 @@ public final class ServiceWatchers {
   public ServiceWatchers(List<WatchHub> hubs, List<Source> sources) {
     this.hubs = hubs;
     this.sources =
-        sources.stream().filter(source -> !source.prefix().startsWith(Namespace.RESERVED)).toList();
+        sources.stream()
+            .filter(source -> !source.prefix().startsWith(NamespaceKeys.RESERVED))
+            .toList();
   }
 
   /** Any user may ask: the member that asks sees to what the user may know. */
@@ -58,7 +61,7 @@ public final class ServiceWatchers {
         (context, asked) ->
             streams(
                 context.loop(),
-                new Namespace(asked.getString("namespace")),
+                Namespace.of(asked.getString("namespace")),
                 asked.getJsonArray("prefixes").stream()
                     .map(text -> prefix(text.toString()))
                     .toList()));
@@ -69,7 +72,7 @@ public final class ServiceWatchers {
   }
 
   private Future<JsonObject> streams(Loop caller, Namespace namespace, List<KeyRange> keys) {
-    KeyRange controls = prefix(namespace.control());
+    KeyRange controls = prefix(namespace.keys().control());
     List<Future<List<WatchingStream>>> parts = new ArrayList<>();
     for (WatchHub hub : hubs) {
       Promise<List<WatchingStream>> found = caller.promise();
@@ -92,7 +95,7 @@ public final class ServiceWatchers {
   }
 
   private static JsonObject row(WatchingStream stream, Namespace namespace, List<KeyRange> keys) {
-    int start = namespace.control().length();
+    int start = namespace.keys().control().length();
     List<String> registers =
         stream.others().stream()
             .map(range -> new String(range.from(), UTF_8).substring(start).split("/", 2)[0])
@@ -134,7 +137,9 @@ public final class ServiceWatchers {
     ServiceName service = call.arguments().service();
     List<String> prefixes =
         sources.stream()
-            .filter(source -> source.isIn(service.namespace()) && source.layout() != Layout.SKYDNS)
+            .filter(
+                source ->
+                    source.isIn(service.namespace().keys()) && source.layout() != Layout.SKYDNS)
             .map(service::prefixIn)
             .filter(text -> reader.mayRead(prefix(text)))
             .toList();
@@ -171,7 +176,8 @@ public final class ServiceWatchers {
         row.getJsonArray("services").stream()
             .filter(
                 name ->
-                    reader.mayRead(prefix(Namespace.prefix(namespace.serving(), name.toString()))))
+                    reader.mayRead(
+                        prefix(NamespaceKeys.prefix(namespace.keys().serving(), name.toString()))))
             .toList();
     boolean root =
         Authorizer.isRoot(

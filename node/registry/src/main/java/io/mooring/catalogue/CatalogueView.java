@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
-import io.mooring.client.internal.Namespace;
 import io.mooring.machine.mvcc.KeyRange;
 import org.jspecify.annotations.Nullable;
 

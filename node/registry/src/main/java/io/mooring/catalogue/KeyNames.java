@@ -3,7 +3,6 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.mooring.client.internal.Namespace;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.mooring.config;
 
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
@@ -94,8 +94,8 @@ public record CatalogueSettings(
     if (prefix.equals("/") || prefix.endsWith("//")) {
       throw refuse.apply("a prefix must end with a name, such as /rpc or user.rpc");
     }
-    if (prefix.startsWith(Namespace.RESERVED)) {
-      throw refuse.apply(Namespace.RESERVED + " is reserved for the Java client's registry");
+    if (prefix.startsWith(NamespaceKeys.RESERVED)) {
+      throw refuse.apply(NamespaceKeys.RESERVED + " is reserved for the Java client's registry");
     }
     return new Source(layout, prefix);
   }

@@ -2,7 +2,7 @@ package io.mooring.config;
 
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
@@ -18,14 +18,14 @@ import java.util.Map;
  * @param options the values of its own flags, by {@link DialectFlags.Option#name}
  */
 public record DialectSettings(
-    String name, URI listen, Namespace namespace, Map<String, String> options) {
+    String name, URI listen, String namespace, Map<String, String> options) {
 
   static List<DialectSettings> read(Settings settings) {
     List<DialectSettings> all = new ArrayList<>();
     for (DialectFlags dialect : FlagCatalogue.instance().dialects()) {
       Setting listen = settings.get("listen-" + dialect.name());
       Setting namespace = settings.get(dialect.name() + "-namespace");
-      if (!Namespace.isName(namespace.text())) {
+      if (!NamespaceKeys.isName(namespace.text())) {
         throw namespace.refuse("must be up to 63 small letters, digits and inner hyphens");
       }
       Map<String, String> options = new HashMap<>();
@@ -47,8 +47,7 @@ public record DialectSettings(
         throw listen.refuse("needs the catalogue, which is turned off");
       }
       all.add(
-          new DialectSettings(
-              dialect.name(), url(listen), new Namespace(namespace.text()), Map.copyOf(options)));
+          new DialectSettings(dialect.name(), url(listen), namespace.text(), Map.copyOf(options)));
     }
     return List.copyOf(all);
   }

@@ -2,7 +2,7 @@ package io.mooring.client.spring;
 
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -99,7 +99,7 @@ final class ConfigImport
           "only the name of a directory may follow \"mooring:\"; the members are set by"
               + " mooring.endpoints");
     }
-    String root = new Namespace(properties.namespace()).config();
+    String root = new NamespaceKeys(properties.namespace()).config();
     Set<String> directories = new LinkedHashSet<>();
     if (binder.bind("mooring.enabled", Boolean.class).orElse(true)) {
       for (String name : named.isEmpty() ? List.of(SHARED, own) : List.of(named)) {

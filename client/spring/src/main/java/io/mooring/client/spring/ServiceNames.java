@@ -8,7 +8,7 @@ import io.mooring.client.WatchEvent;
 import io.mooring.client.WatchListener;
 import io.mooring.client.WatchUpdate;
 import io.mooring.client.Watcher;
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,7 +38,7 @@ final class ServiceNames implements AutoCloseable {
   ServiceNames(MooringClient client, Runnable onChange) {
     this.client = client;
     this.onChange = onChange;
-    Namespace keys = new Namespace(client.registry().namespace());
+    NamespaceKeys keys = new NamespaceKeys(client.registry().namespace());
     this.directories = List.of(new Directory(keys.serving()), new Directory(keys.standby()));
   }
 

@@ -2,8 +2,8 @@ package io.mooring.registry.dns;
 
 import io.mooring.base.Limits;
 import io.mooring.base.StartException;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.client.internal.Namespace;
 import io.mooring.registry.dns.LabelFile.Claim;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.mooring.registry.dns;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.client.internal.Namespace;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.mooring.registry.dns;
 
 import com.google.protobuf.ByteString;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
-import io.mooring.client.internal.Namespace;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,12 +27,12 @@ final class ServedKeys {
   /** An instance of the Java client that is not up has moved, but its service keeps its names. */
   private static Stream<String> withStandby(String prefix) {
     Namespace namespace = Namespace.ofKey(prefix);
-    String serving = namespace.serving();
+    String serving = namespace.keys().serving();
     if (!prefix.startsWith(serving) && !serving.startsWith(prefix)) {
       return Stream.of(prefix);
     }
     String rest = prefix.substring(Math.min(prefix.length(), serving.length()));
-    return Stream.of(prefix, namespace.standby() + rest);
+    return Stream.of(prefix, namespace.keys().standby() + rest);
   }
 
   private static boolean isWithin(String prefix, String other) {

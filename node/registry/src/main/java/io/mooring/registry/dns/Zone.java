@@ -1,9 +1,9 @@
 package io.mooring.registry.dns;
 
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.client.internal.Namespace;
 import io.mooring.config.DnsSettings;
 import io.mooring.registry.dns.ResponseWriter.Section;
 import java.net.InetAddress;
@@ -158,7 +158,7 @@ final class Zone {
     }
     return size <= 2
         ? Rcode.NOERROR
-        : service(new Namespace(name.get(size - 1)), name.subList(0, size - 2), type, out);
+        : service(Namespace.of(name.get(size - 1)), name.subList(0, size - 2), type, out);
   }
 
   private static Rcode address(String hex, int type, ResponseWriter out) {

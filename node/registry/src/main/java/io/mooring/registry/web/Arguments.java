@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.client.internal.Namespace;
 import io.mooring.config.GoDuration;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.buffer.Buffer;
@@ -166,7 +166,7 @@ public final class Arguments {
   public Namespace namespace() {
     String name = optional("namespace");
     try {
-      return name == null || name.isEmpty() ? Namespace.DEFAULT : new Namespace(name);
+      return name == null || name.isEmpty() ? Namespace.DEFAULT : Namespace.of(name);
     } catch (IllegalArgumentException e) {
       throw invalid(String.valueOf(e.getMessage()));
     }

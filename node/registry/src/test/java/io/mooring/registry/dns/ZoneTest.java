@@ -9,8 +9,8 @@ import static org.xbill.DNS.Type.A;
 import static org.xbill.DNS.Type.AAAA;
 import static org.xbill.DNS.Type.SRV;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.client.internal.Namespace;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -259,7 +259,7 @@ class ZoneTest {
     assertThat(own.answers("pay.service.default.ns.mooring.", Type.A)).containsExactly("10.0.0.1");
     assertThat(own.answers("pay.service.test.ns.mooring.", Type.A)).containsExactly("10.0.0.2");
     assertThat(own.answers("_http._tcp.pay.service.test.ns.mooring.", Type.SRV)).hasSize(1);
-    assertThat(own.zone.nameOf(new ServiceName(new Namespace("test"), "pay")))
+    assertThat(own.zone.nameOf(new ServiceName(Namespace.of("test"), "pay")))
         .hasValue("pay.service.test.ns.mooring");
     for (String name : List.of("pay.service.dev.ns", "pay\\.test.service", "pay.test.ns")) {
       assertThat(own.ask(name + ".mooring.", Type.A).getRcode()).as(name).isEqualTo(3);

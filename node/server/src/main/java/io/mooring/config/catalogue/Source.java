@@ -1,22 +1,22 @@
 package io.mooring.config.catalogue;
 
-import io.mooring.client.internal.Namespace;
+import io.mooring.client.internal.NamespaceKeys;
 import java.util.List;
 
 /** A prefix that the catalogue follows, and the layout of the keys under it. */
 public record Source(Layout layout, String prefix) {
 
   /** The instances of the Java client that are up. Dubbo's applications register here too. */
-  public static final Source SERVING = new Source(Layout.MOORING, Namespace.DEFAULT.serving());
+  public static final Source SERVING = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.serving());
 
   /** The instances of the Java client that are not up. */
-  public static final Source STANDBY = new Source(Layout.MOORING, Namespace.DEFAULT.standby());
+  public static final Source STANDBY = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.standby());
 
   /** The operators' control keys, which are no instances. */
-  public static final Source CONTROL = new Source(Layout.MOORING, Namespace.DEFAULT.control());
+  public static final Source CONTROL = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.control());
 
   /** The keys of TTL checks, of which only the end matters. */
-  public static final Source ALIVE = new Source(Layout.MOORING, Namespace.DEFAULT.alive());
+  public static final Source ALIVE = new Source(Layout.MOORING, NamespaceKeys.DEFAULT.alive());
 
   /** What is followed without any setting. */
   public static final List<Source> DEFAULTS =
@@ -34,7 +34,7 @@ public record Source(Layout layout, String prefix) {
           new Source(Layout.SKYDNS, "/skydns/"));
 
   /** Returns whether it is also followed below the root of a namespace. */
-  public boolean isIn(Namespace namespace) {
+  public boolean isIn(NamespaceKeys namespace) {
     return namespace.isDefault() || prefix.startsWith("/");
   }
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  *
  * {@code ROOT} is empty for the default namespace, and {@code /namespaces/NAME} for any other.
  */
-public record Namespace(String name) {
+public record NamespaceKeys(String name) {
 
   /** The directory of all namespaces but the default one. */
   public static final String DIRECTORY = "/namespaces/";
@@ -29,10 +29,10 @@ public record Namespace(String name) {
   private static final String DEFAULT_NAME = "default";
 
   /** The namespace of everything that names none. */
-  public static final Namespace DEFAULT = new Namespace(DEFAULT_NAME);
+  public static final NamespaceKeys DEFAULT = new NamespaceKeys(DEFAULT_NAME);
 
   /** Throws {@link IllegalArgumentException} for a malformed name. */
-  public Namespace {
+  public NamespaceKeys {
     if (!isName(name)) {
       throw new IllegalArgumentException(
           "a namespace must be 1 to 63 small letters, digits and inner hyphens, as in test-2");
@@ -45,10 +45,10 @@ public record Namespace(String name) {
   }
 
   /** Returns the namespace below whose root a key is. */
-  public static Namespace ofKey(String key) {
+  public static NamespaceKeys ofKey(String key) {
     int end = key.startsWith(DIRECTORY) ? key.indexOf('/', DIRECTORY.length()) : -1;
     String name = end < 0 ? "" : key.substring(DIRECTORY.length(), end);
-    return isName(name) ? new Namespace(name) : DEFAULT;
+    return isName(name) ? new NamespaceKeys(name) : DEFAULT;
   }
 
   public boolean isDefault() {
