@@ -56,6 +56,7 @@ final class ImportRules {
       net.grpc
       service
       catalogue.control
+      catalogue.store
       diagnostics   service.inquiry   service.leader   service.local
       service.call
       admission   auth   backup   background   watch

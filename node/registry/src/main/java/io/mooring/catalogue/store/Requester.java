@@ -1,0 +1,52 @@
+package io.mooring.catalogue.store;
+
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Caller;
+import io.mooring.raft.Consensus;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import java.util.concurrent.TimeUnit;
+
+/** The credentials and the deadline with which the registry reads and writes. Immutable. */
+public final class Requester {
+
+  /** Work that no request causes is repeated if it fails, so it need not wait long. */
+  private static final long OWN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+
+  private final CallContext context;
+
+  private Requester(CallContext context) {
+    this.context = context;
+  }
+
+  /** Returns the requester of a call. */
+  public static Requester of(CallContext context) {
+    return new Requester(context);
+  }
+
+  /** Returns the member itself, which acts as root, for work on a loop that no request causes. */
+  public static Requester member(Loop loop, Consensus consensus) {
+    Caller root = new Caller(AuthTable.ROOT, consensus.view().auth().revision());
+    return of(new CallContext(loop, loop.nowNs() + OWN_TIMEOUT_NS, Credentials.of(root), false));
+  }
+
+  /** Returns these credentials with a deadline from now on, as for a query that has waited. */
+  public Requester withTimeout(long timeoutNs) {
+    return withDeadline(context.loop().nowNs() + timeoutNs);
+  }
+
+  /** Returns these credentials with the deadline of another requester. */
+  public Requester withDeadlineOf(Requester other) {
+    return withDeadline(other.context.deadlineNs());
+  }
+
+  private Requester withDeadline(long deadlineNs) {
+    return of(new CallContext(context.loop(), deadlineNs, context.credentials(), false));
+  }
+
+  /** Returns the form in which the services of the member take it. */
+  public CallContext context() {
+    return context;
+  }
+}

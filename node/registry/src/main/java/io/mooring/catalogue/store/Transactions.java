@@ -1,0 +1,143 @@
+package io.mooring.catalogue.store;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.ResponseOp;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.service.local.LocalClient;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Runs the reads and writes of the registry. A future fails with the refusal of the KV service,
+ * such as a missing permission or leader. A write that has timed out may still take effect, and is
+ * never repeated here.
+ *
+ * <p>One for each loop that uses it, and confined to that.
+ */
+public final class Transactions {
+
+  /** An attempt fails only because another writer has succeeded, so the store makes progress. */
+  static final int MAX_ATTEMPTS = 20;
+
+  /**
+   * The outcome of a transaction.
+   *
+   * @param succeeded whether its conditions held
+   * @param nestedSucceeded whether the branch that ran has a nested transaction, and the conditions
+   *     of the first of them held
+   * @param revision that of the store afterwards
+   */
+  public record Result(boolean succeeded, boolean nestedSucceeded, long revision) {
+
+    private static Result of(TxnResponse response) {
+      boolean nestedSucceeded =
+          response.getResponsesList().stream()
+              .filter(ResponseOp::hasResponseTxn)
+              .findFirst()
+              .map(nested -> nested.getResponseTxn().getSucceeded())
+              .orElse(false);
+      return new Result(
+          response.getSucceeded(), nestedSucceeded, response.getHeader().getRevision());
+    }
+  }
+
+  private final LocalClient client;
+
+  public Transactions(LocalClient client) {
+    this.client = client;
+  }
+
+  /** Makes some reads in one state of the store. */
+  public Future<ReadResult> read(Requester requester, Consistency consistency, Read... reads) {
+    return read(requester, consistency, List.of(reads));
+  }
+
+  private Future<ReadResult> read(Requester requester, Consistency consistency, List<Read> reads) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (Read read : reads) {
+      RangeRequest.Builder range =
+          read.request().toBuilder().setSerializable(consistency == Consistency.LOCAL);
+      txn.addSuccess(RequestOp.newBuilder().setRequestRange(range));
+    }
+    return client.txn(requester.context(), txn.build()).map(found -> new ReadResult(reads, found));
+  }
+
+  /** Runs a transaction once. */
+  public Future<Result> commit(Requester requester, Transaction transaction) {
+    return client.txn(requester.context(), transaction.request()).map(Result::of);
+  }
+
+  /**
+   * Reads keys, decides on a write, and commits that. If a condition of the write fails, it begins
+   * again; after {@value #MAX_ATTEMPTS} attempts it fails with {@link Code#ABORTED}.
+   *
+   * @param subject what is changed, for the text of that error: "the instance"
+   * @param reads they are linearizable
+   * @param decide called once for each attempt; what it throws ends the update
+   */
+  public <T> Future<T> update(
+      Requester requester,
+      String subject,
+      List<Read> reads,
+      Function<ReadResult, Decision<T>> decide) {
+    return updateAsync(
+        requester, subject, reads, found -> Future.succeededFuture(decide.apply(found)));
+  }
+
+  /** Like {@link #update}, for a decision that needs further requests, such as for a lease. */
+  public <T> Future<T> updateAsync(
+      Requester requester,
+      String subject,
+      List<Read> reads,
+      Function<ReadResult, Future<Decision<T>>> decide) {
+    return new Update<>(requester, subject, reads, decide).attempt();
+  }
+
+  /** Grants a lease, and returns its id. */
+  public Future<Long> grant(Requester requester, long ttlSeconds) {
+    return client.grant(requester.context(), ttlSeconds);
+  }
+
+  private final class Update<T> {
+    private final Requester requester;
+    private final String subject;
+    private final List<Read> reads;
+    private final Function<ReadResult, Future<Decision<T>>> decide;
+    private int attempts;
+
+    Update(
+        Requester requester,
+        String subject,
+        List<Read> reads,
+        Function<ReadResult, Future<Decision<T>>> decide) {
+      this.requester = requester;
+      this.subject = subject;
+      this.reads = reads;
+      this.decide = decide;
+    }
+
+    Future<T> attempt() {
+      if (attempts++ == MAX_ATTEMPTS) {
+        String text = "mooring: others keep changing " + subject + "; try again";
+        return Future.failedFuture(new TransportError(Code.ABORTED, text).exception());
+      }
+      return read(requester, Consistency.LINEARIZABLE, reads)
+          .compose(decide)
+          .compose(this::carryOut);
+    }
+
+    private Future<T> carryOut(Decision<T> decision) {
+      Future<T> done = Future.succeededFuture(decision.result());
+      Transaction write = decision.write();
+      if (write == null) {
+        return done;
+      }
+      return commit(requester, write).compose(result -> result.succeeded() ? done : attempt());
+    }
+  }
+}
