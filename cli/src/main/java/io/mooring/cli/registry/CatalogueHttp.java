@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
+import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.SafeText;
 import io.mooring.client.internal.Endpoint;
-import io.mooring.client.internal.Namespace;
 import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.tls.ClientTls;
