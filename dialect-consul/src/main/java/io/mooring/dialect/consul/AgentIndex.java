@@ -121,7 +121,7 @@ final class AgentIndex {
 
   private static void note(
       Map<Node, Ids> nodes, ServiceName service, @Nullable Instance instance, boolean present) {
-    Kept kept = Kept.of(instance);
+    ConsulDetails kept = ConsulDetails.of(instance);
     if (instance == null || kept == null) {
       return;
     }

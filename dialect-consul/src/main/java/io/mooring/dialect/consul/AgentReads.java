@@ -25,15 +25,15 @@ final class AgentReads {
     this.index = index;
   }
 
-  void addTo(Router router) {
+  void addTo(ConsulApi router) {
     router.add("GET", "agent/services", call -> byId(call, "ID", it -> List.of(it.service())));
-    router.add("GET", "agent/checks", call -> byId(call, "CheckID", Entry::checks));
+    router.add("GET", "agent/checks", call -> byId(call, "CheckID", ServiceEntry::checks));
     router.add("GET", "agent/service/", this::service);
     router.add("GET", "agent/health/service/id/", call -> health(call, true));
     router.add("GET", "agent/health/service/name/", call -> health(call, false));
   }
 
-  private Future<List<Entry>> entries(Call call, Predicate<Entry> wanted) {
+  private Future<List<ServiceEntry>> entries(Call call, Predicate<ServiceEntry> wanted) {
     return index
         .read(call.context(), AgentIndex.Node.of(call), registry.leaderId() != 0)
         .compose(
@@ -49,19 +49,22 @@ final class AgentReads {
             });
   }
 
-  private static Stream<Entry> entry(Reading reading, InstanceName name, Site site) {
+  private static Stream<ServiceEntry> entry(
+      Reading reading, InstanceName name, ConsulSettings site) {
     return Stream.ofNullable(reading.view().instance(name))
         .filter(reading.selection()::has)
         .map(
             instance -> {
-              Entry entry = Entry.of(new Named(name.service(), instance), site.datacenter(), false);
+              ServiceEntry entry =
+                  ServiceEntry.of(new Named(name.service(), instance), site.datacenter(), false);
               return instance.checks().isEmpty() ? entry.withOnlyMaintenance() : entry;
             });
   }
 
-  private Future<HttpReply> byId(Call call, String field, Function<Entry, List<JsonObject>> shape) {
+  private Future<HttpReply> byId(
+      Call call, String field, Function<ServiceEntry, List<JsonObject>> shape) {
     Predicate<JsonObject> filter =
-        Filter.parse(call.text("filter"), shape.apply(Entry.SAMPLE).get(0));
+        Filter.parse(call.text("filter"), shape.apply(ServiceEntry.SAMPLE).get(0));
     return entries(call, any -> true)
         .map(
             entries -> {
@@ -101,9 +104,11 @@ final class AgentReads {
                 return HttpReply.text(
                     404, (byId ? "ServiceId " : "ServiceName ") + wanted + " Not Found");
               }
-              String worst = Entry.worst(found.stream().map(Entry::status).toList());
+              String worst = ServiceEntry.worst(found.stream().map(ServiceEntry::status).toList());
               int code =
-                  worst.equals(Entry.PASSING) ? 200 : worst.equals(Entry.WARNING) ? 429 : 503;
+                  worst.equals(ServiceEntry.PASSING)
+                      ? 200
+                      : worst.equals(ServiceEntry.WARNING) ? 429 : 503;
               List<JsonObject> all = found.stream().map(AgentReads::aggregated).toList();
               return call.text("format").equals("text")
                       || call.exchange().header("Accept").equals("text/plain")
@@ -112,7 +117,7 @@ final class AgentReads {
             });
   }
 
-  private static JsonObject aggregated(Entry entry) {
+  private static JsonObject aggregated(ServiceEntry entry) {
     return JsonObject.of(
         "AggregatedStatus",
         entry.isInMaintenance() ? "maintenance" : entry.status(),

@@ -32,16 +32,22 @@ final class AgentWrites {
     this.index = index;
   }
 
-  void addTo(Router router) {
+  void addTo(ConsulApi router) {
     router.add("PUT", "agent/service/register", this::register);
     router.add("PUT", "agent/service/deregister/", this::deregister);
     router.add("PUT", "agent/service/maintenance/", this::maintenance);
     router.add("PUT", "agent/check/register", this::registerCheck);
     router.add("PUT", "agent/check/deregister/", this::deregisterCheck);
-    Map.of("pass", Entry.PASSING, "warn", Entry.WARNING, "fail", Entry.CRITICAL)
+    Map.of(
+            "pass",
+            ServiceEntry.PASSING,
+            "warn",
+            ServiceEntry.WARNING,
+            "fail",
+            ServiceEntry.CRITICAL)
         .forEach(
             (verb, status) -> {
-              Router.Route route = call -> report(call, status, call.text("note"));
+              ConsulApi.Route route = call -> report(call, status, call.text("note"));
               router.add("PUT", "agent/check/" + verb + "/", route);
             });
     router.add(
@@ -115,14 +121,14 @@ final class AgentWrites {
   }
 
   /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
-  private static @Nullable Draft without(String checkId, Draft draft, Kept kept) {
+  private static @Nullable Draft without(String checkId, Draft draft, ConsulDetails kept) {
     HealthCheck lost = draft.check(checkId);
     boolean watched = lost != null && (lost.ttlSeconds() > 0 || lost.probe() != null);
     return watched && draft.checks().size() == 1 ? null : kept.into(draft.removeCheck(checkId));
   }
 
   private interface Update {
-    @Nullable Draft apply(Draft stored, Kept kept);
+    @Nullable Draft apply(Draft stored, ConsulDetails kept);
   }
 
   private Future<Boolean> change(Call call, InstanceName name, Update update) {
@@ -130,7 +136,7 @@ final class AgentWrites {
         call.context(),
         name,
         stored -> {
-          Kept kept = Kept.of(stored);
+          ConsulDetails kept = ConsulDetails.of(stored);
           return stored == null || kept == null ? stored : update.apply(stored, kept);
         });
   }

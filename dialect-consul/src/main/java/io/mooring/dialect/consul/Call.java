@@ -17,7 +17,8 @@ import java.util.TreeMap;
  *
  * @param rest the decoded path after the route: a name, an id or a key
  */
-record Call(Exchange exchange, Site site, String rest, Map<String, List<String>> parameters) {
+record Call(
+    Exchange exchange, ConsulSettings site, String rest, Map<String, List<String>> parameters) {
 
   private static final Set<String> NOT_OF_THE_RESULT =
       Set.of("index", "wait", "token", "stale", "consistent", "cached", "pretty");
@@ -29,7 +30,8 @@ record Call(Exchange exchange, Site site, String rest, Map<String, List<String>>
   /** Returns the caller's context with a new deadline, for a query that has waited. */
   CallContext later() {
     Loop loop = context().loop();
-    return new CallContext(loop, loop.nowNs() + Router.TIMEOUT_NS, context().credentials(), false);
+    return new CallContext(
+        loop, loop.nowNs() + ConsulApi.TIMEOUT_NS, context().credentials(), false);
   }
 
   boolean has(String name) {
@@ -84,7 +86,7 @@ record Call(Exchange exchange, Site site, String rest, Map<String, List<String>>
 
   /** Returns the name of the caller's node. */
   String node() {
-    return site.sharedNode() ? Site.SHARED_NODE : exchange.caller();
+    return site.sharedNode() ? ConsulSettings.SHARED_NODE : exchange.caller();
   }
 
   /** Returns the body, whose fields match in any case. */

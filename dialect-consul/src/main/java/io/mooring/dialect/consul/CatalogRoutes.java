@@ -40,7 +40,7 @@ final class CatalogRoutes {
   private static final byte[] COMMA = {','};
   private static final byte[] CLOSE = {']'};
   private static final Set<String> STATES =
-      Set.of("any", Entry.PASSING, Entry.WARNING, Entry.CRITICAL);
+      Set.of("any", ServiceEntry.PASSING, ServiceEntry.WARNING, ServiceEntry.CRITICAL);
 
   /** What all loops of a member share. */
   static final class Shared {
@@ -51,7 +51,7 @@ final class CatalogRoutes {
 
   /** Makes the elements of a list from an entry. */
   private interface Shape {
-    Stream<JsonObject> of(Entry entry);
+    Stream<JsonObject> of(ServiceEntry entry);
   }
 
   private final RegistryAccess registry;
@@ -64,7 +64,7 @@ final class CatalogRoutes {
     this.shared = shared;
   }
 
-  void addTo(Router router) {
+  void addTo(ConsulApi router) {
     Shape checks = entry -> entry.checks().stream();
     router.add("GET", "health/service/", call -> ofService(call, it -> Stream.of(it.health())));
     router.add("GET", "catalog/service/", call -> ofService(call, it -> Stream.of(it.flat())));
@@ -113,32 +113,32 @@ final class CatalogRoutes {
   }
 
   /** Returns the entries of the services of one name, by node and id. */
-  static List<Entry> entries(Reading reading, List<Service> services, Site site) {
+  static List<ServiceEntry> entries(Reading reading, List<Service> services, ConsulSettings site) {
     List<Named> all = reading.instances(services);
     boolean mixed =
         all.stream().anyMatch(it -> !it.instance().origin().via().equals(ConsulFlags.NAME));
     return all.stream()
-        .map(named -> Entry.of(named, site.datacenter(), mixed))
-        .sorted(Comparator.comparing(Entry::nodeName).thenComparing(Entry::id))
+        .map(named -> ServiceEntry.of(named, site.datacenter(), mixed))
+        .sorted(Comparator.comparing(ServiceEntry::nodeName).thenComparing(ServiceEntry::id))
         .toList();
   }
 
   /** Narrows a shape down by the parameters of a request. It refuses a bad one at once. */
   private static Shape selected(Call call, Shape shape) {
     Predicate<JsonObject> filter =
-        Filter.parse(call.text("filter"), shape.of(Entry.SAMPLE).findFirst().orElseThrow());
+        Filter.parse(call.text("filter"), shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow());
     boolean passing = call.isTrue("passing");
     List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
     boolean none = call.has("node-meta"); // no node has metadata
     return entry ->
         none
-                || (passing && !entry.status().equals(Entry.PASSING))
+                || (passing && !entry.status().equals(ServiceEntry.PASSING))
                 || !tags.stream().allMatch(entry::hasTag)
             ? Stream.empty()
             : shape.of(entry).filter(filter);
   }
 
-  private static byte[] encode(List<Entry> entries, Shape shape) {
+  private static byte[] encode(List<ServiceEntry> entries, Shape shape) {
     return entries.stream()
         .flatMap(shape::of)
         .map(JsonObject::encode)
@@ -236,7 +236,7 @@ final class CatalogRoutes {
   }
 
   /** Returns nothing if no instance is selected. */
-  private static Optional<JsonArray> tagsOf(List<Entry> entries, Shape flat) {
+  private static Optional<JsonArray> tagsOf(List<ServiceEntry> entries, Shape flat) {
     List<JsonObject> selected = entries.stream().flatMap(flat::of).toList();
     List<String> tags =
         selected.stream()
@@ -248,7 +248,7 @@ final class CatalogRoutes {
     return selected.isEmpty() ? Optional.empty() : Optional.of(new JsonArray(tags));
   }
 
-  private Stream<Entry> allEntries(Reading reading, Call call) {
+  private Stream<ServiceEntry> allEntries(Reading reading, Call call) {
     return all(reading, call).stream().flatMap(it -> entries(reading, it, call.site()).stream());
   }
 
@@ -265,7 +265,7 @@ final class CatalogRoutes {
         });
   }
 
-  private Future<HttpReply> serveNode(Call call, Function<List<Entry>, HttpReply> query) {
+  private Future<HttpReply> serveNode(Call call, Function<List<ServiceEntry>, HttpReply> query) {
     String node = call.required("node name");
     return serveWhole(
         call,

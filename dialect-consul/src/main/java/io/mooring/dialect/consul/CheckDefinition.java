@@ -67,7 +67,7 @@ record CheckDefinition(HealthCheck check, JsonObject names) {
 
   /** Reads a check of {@code catalog/register}, whose status only another registration changes. */
   static CheckDefinition fixed(Fields fields) {
-    HealthCheck.State state = state(fields.text("Status", Entry.CRITICAL));
+    HealthCheck.State state = state(fields.text("Status", ServiceEntry.CRITICAL));
     String id = fields.text("CheckID", fields.text("Name"));
     return of(new HealthCheck(id, null, 0, 0, 0, state, fields.text("Output")), fields);
   }

@@ -20,7 +20,7 @@ final class ClusterRoutes {
     this.registry = registry;
   }
 
-  void addTo(Router router) {
+  void addTo(ConsulApi router) {
     router.add("GET", "status/leader", call -> json(leader()));
     router.add(
         "GET",
@@ -57,7 +57,7 @@ final class ClusterRoutes {
         .orElse("");
   }
 
-  private static JsonObject member(String name, String address, int port, Site site) {
+  private static JsonObject member(String name, String address, int port, ConsulSettings site) {
     return JsonObject.of(
         "Name",
         name,
@@ -81,7 +81,7 @@ final class ClusterRoutes {
             ""));
   }
 
-  private JsonArray members(Site site) {
+  private JsonArray members(ConsulSettings site) {
     return new JsonArray(
         registry.members().stream()
             .map(it -> member(it.getName(), peer(it).host(), peer(it).port(), site))
@@ -89,13 +89,15 @@ final class ClusterRoutes {
   }
 
   private static JsonObject self(Call call) {
-    Site site = call.site();
+    ConsulSettings site = call.site();
     String address = call.exchange().caller();
     JsonObject config =
         new JsonObject()
             .put("Datacenter", site.datacenter())
             .put("NodeName", call.node())
-            .put("NodeID", Entry.node(call.node(), address, site.datacenter(), 0).getString("ID"))
+            .put(
+                "NodeID",
+                ServiceEntry.node(call.node(), address, site.datacenter(), 0).getString("ID"))
             .put("Server", true)
             .put("Version", VERSION);
     return JsonObject.of(

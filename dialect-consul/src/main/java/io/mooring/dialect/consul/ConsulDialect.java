@@ -25,15 +25,15 @@ public final class ConsulDialect implements Dialect {
 
   @Override
   public Server open(DialectSettings settings) {
-    Site site =
-        new Site(
+    ConsulSettings site =
+        new ConsulSettings(
             Namespace.of(settings.namespace()),
             settings.option(ConsulFlags.DATACENTER),
             settings.option(ConsulFlags.NODES).equals("shared"));
     CatalogRoutes.Shared lists = new CatalogRoutes.Shared();
     AtomicInteger waiting = new AtomicInteger();
     return (registry, first) -> {
-      Router router = new Router(registry, site, new BlockingQueries(registry, waiting));
+      ConsulApi router = new ConsulApi(registry, site, new BlockingQueries(registry, waiting));
       Txns txns = new Txns(registry);
       KvStore kv = new KvStore(txns);
       Sessions sessions = new Sessions(registry, txns, kv);
@@ -53,7 +53,7 @@ public final class ConsulDialect implements Dialect {
 
   /** Does each second what no request causes, while this member leads. */
   private static void maintain(
-      RegistryAccess registry, Router router, Sessions sessions, DirectWrites writes) {
+      RegistryAccess registry, ConsulApi router, Sessions sessions, DirectWrites writes) {
     boolean leading = registry.isLeader() && !router.isClosed();
     Future<?> done =
         Future.join(writes.follow(leading), leading ? sessions.sweep() : Future.succeededFuture())

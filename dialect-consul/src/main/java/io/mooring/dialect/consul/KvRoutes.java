@@ -32,7 +32,7 @@ final class KvRoutes {
     this.kv = kv;
   }
 
-  void addTo(Router router) {
+  void addTo(ConsulApi router) {
     router.add("GET", "kv/", this::get);
     router.add("PUT", "kv/", this::put);
     router.add("DELETE", "kv/", this::delete);

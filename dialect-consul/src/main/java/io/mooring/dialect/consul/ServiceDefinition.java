@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A service as a client sends it. */
 record ServiceDefinition(
-    Kept kept, String endpoint, Map<String, String> metadata, List<CheckDefinition> checks) {
+    ConsulDetails kept,
+    String endpoint,
+    Map<String, String> metadata,
+    List<CheckDefinition> checks) {
 
   private static final int MAX_NAME_CHARS = 255;
   private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::", "[::]");
@@ -101,7 +104,7 @@ record ServiceDefinition(
     JsonObject names = new JsonObject();
     checks.forEach(one -> names.put(one.check().id(), one.names()));
     return new ServiceDefinition(
-        new Kept(
+        new ConsulDetails(
             node,
             nodeAddress,
             name,
@@ -129,7 +132,8 @@ record ServiceDefinition(
     if (weights.number("Passing", 65_535) < 1) {
       throw Exchange.invalid("Invalid Weights: Passing must be greater than 0");
     }
-    return Entry.weights(weights.number("Passing", 65_535), weights.number("Warning", 65_535));
+    return ServiceEntry.weights(
+        weights.number("Passing", 65_535), weights.number("Warning", 65_535));
   }
 
   private static String endpoint(String scheme, String host, int port) {
@@ -146,12 +150,12 @@ record ServiceDefinition(
    * @param keepChecks whether the checks stay that this definition does not have
    */
   Draft replace(InstanceName name, @Nullable Draft stored, boolean keepChecks) {
-    Kept old = Kept.of(stored);
+    ConsulDetails old = ConsulDetails.of(stored);
     if (stored != null && old == null) {
       throw Exchange.invalid("this instance is registered through another protocol");
     }
     Draft draft = Draft.of(name, ConsulFlags.NAME, List.of(endpoint), metadata);
-    Kept next = kept;
+    ConsulDetails next = kept;
     if (stored != null && old != null) {
       next = kept.inMaintenance(old.maintenance());
       if (keepChecks) {

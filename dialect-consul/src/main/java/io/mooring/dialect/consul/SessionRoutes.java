@@ -41,7 +41,7 @@ final class SessionRoutes {
     this.sessions = sessions;
   }
 
-  void addTo(Router router) {
+  void addTo(ConsulApi router) {
     router.add("PUT", "session/create", this::create);
     router.add("PUT", "session/renew/", this::renew);
     router.add("PUT", "session/destroy/", this::destroy);

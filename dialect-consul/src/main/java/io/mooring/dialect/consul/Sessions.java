@@ -57,15 +57,16 @@ final class Sessions {
   record Session(JsonObject fields, String user, String namespace) {
     static Session of(KeyValue record) {
       JsonObject json = Txns.json(record);
-      JsonObject fields = Kept.object(json, "fields");
+      JsonObject fields = ConsulDetails.object(json, "fields");
       fields
           .put("CreateIndex", record.getCreateRevision())
           .put("ModifyIndex", record.getModRevision());
-      return new Session(fields, Kept.text(json, "user"), Kept.text(json, "namespace"));
+      return new Session(
+          fields, ConsulDetails.text(json, "user"), ConsulDetails.text(json, "namespace"));
     }
 
     String id() {
-      return Kept.text(fields, "ID");
+      return ConsulDetails.text(fields, "ID");
     }
   }
 
@@ -175,7 +176,7 @@ final class Sessions {
   }
 
   private Future<?> abandon(CallContext context, String id, JsonObject fields, List<String> keys) {
-    boolean deleting = Kept.text(fields, "Behavior").equals("delete");
+    boolean deleting = ConsulDetails.text(fields, "Behavior").equals("delete");
     long delaySeconds = TimeUnit.NANOSECONDS.toSeconds(fields.getLong("LockDelay", 0L));
     Future<Long> delay =
         delaySeconds == 0 ? Future.succeededFuture(0L) : txns.grant(context, delaySeconds);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param checks an instance without any gets one, since Fabio and Traefik notice it only by that
  */
-record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
+record ServiceEntry(JsonObject node, JsonObject service, List<JsonObject> checks) {
 
   static final String PASSING = "passing";
   static final String WARNING = "warning";
@@ -33,13 +33,13 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
   private static final String MAINTENANCE = "_service_maintenance:";
 
   /** Has every field, for the selectors of filters. */
-  static final Entry SAMPLE = sample();
+  static final ServiceEntry SAMPLE = sample();
 
-  private static Entry sample() {
+  private static ServiceEntry sample() {
     JsonObject node = node("", "", "", 0);
     JsonObject service =
         service("", "", "", 0, List.of(), Map.of(), 0).put("Weights", weights(1, 1));
-    return new Entry(node, service, List.of(check(node, service, "", "", PASSING)));
+    return new ServiceEntry(node, service, List.of(check(node, service, "", "", PASSING)));
   }
 
   /**
@@ -47,9 +47,9 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
    *
    * @param mixed whether its service has instances of other protocols, whose usual weight is 100
    */
-  static Entry of(Named named, String datacenter, boolean mixed) {
+  static ServiceEntry of(Named named, String datacenter, boolean mixed) {
     Instance instance = named.instance();
-    Kept kept = Kept.of(instance);
+    ConsulDetails kept = ConsulDetails.of(instance);
     Endpoint endpoint = instance.webEndpoint();
     Map<String, String> meta = new TreeMap<>(instance.metadata());
     long index = instance.modRevision();
@@ -89,7 +89,7 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
                   weights(instance.control() == null ? passing : instance.weight(), warning))
               .put("EnableTagOverride", kept.tagOverride());
     }
-    return new Entry(node, service, checks(node, service, instance, kept));
+    return new ServiceEntry(node, service, checks(node, service, instance, kept));
   }
 
   static JsonObject node(String name, String address, String datacenter, long index) {
@@ -130,16 +130,17 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
   }
 
   private static List<JsonObject> checks(
-      JsonObject node, JsonObject service, Instance instance, @Nullable Kept kept) {
+      JsonObject node, JsonObject service, Instance instance, @Nullable ConsulDetails kept) {
     String id = service.getString("ID");
     String usualName = "Service '" + service.getString("Service") + "' check";
     List<JsonObject> checks = new ArrayList<>();
     for (HealthCheck check : kept == null ? List.<HealthCheck>of() : instance.checks()) {
-      JsonObject names = kept == null ? new JsonObject() : Kept.object(kept.checks(), check.id());
-      String name = Kept.text(names, "Name");
+      JsonObject names =
+          kept == null ? new JsonObject() : ConsulDetails.object(kept.checks(), check.id());
+      String name = ConsulDetails.text(names, "Name");
       checks.add(
           check(node, service, check.id(), name.isEmpty() ? usualName : name, wordOf(check.state()))
-              .put("Notes", Kept.text(names, "Notes"))
+              .put("Notes", ConsulDetails.text(names, "Notes"))
               .put("Output", check.reason())
               .put("Type", typeOf(check)));
     }
@@ -218,7 +219,7 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
   }
 
   boolean isInMaintenance() {
-    return checks.stream().anyMatch(Entry::isMaintenance);
+    return checks.stream().anyMatch(ServiceEntry::isMaintenance);
   }
 
   private static boolean isMaintenance(JsonObject check) {
@@ -226,8 +227,9 @@ record Entry(JsonObject node, JsonObject service, List<JsonObject> checks) {
   }
 
   /** Drops the check that an instance without any has got. */
-  Entry withOnlyMaintenance() {
-    return new Entry(node, service, checks.stream().filter(Entry::isMaintenance).toList());
+  ServiceEntry withOnlyMaintenance() {
+    return new ServiceEntry(
+        node, service, checks.stream().filter(ServiceEntry::isMaintenance).toList());
   }
 
   boolean hasTag(String tag) {

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the route of a request on one client loop, and puts errors into Consul's words. */
-final class Router implements Dialect.Handler {
+final class ConsulApi implements Dialect.Handler {
 
   private static final String ROOT = "/v1/";
   private static final int MAX_ROUTE_CHARS = 64;
@@ -31,7 +31,7 @@ final class Router implements Dialect.Handler {
   }
 
   private final RegistryAccess registry;
-  private final Site site;
+  private final ConsulSettings site;
   private final BlockingQueries blocking;
 
   /** By path and method. A path that ends with a slash takes any rest. */
@@ -39,7 +39,7 @@ final class Router implements Dialect.Handler {
 
   private boolean closed;
 
-  Router(RegistryAccess registry, Site site, BlockingQueries blocking) {
+  ConsulApi(RegistryAccess registry, ConsulSettings site, BlockingQueries blocking) {
     this.registry = registry;
     this.site = site;
     this.blocking = blocking;

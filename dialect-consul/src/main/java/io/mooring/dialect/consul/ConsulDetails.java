@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param checks {@code Name} and {@code Notes} by the ids of checks
  * @param maintenance the reason; empty unless the instance is in maintenance
  */
-record Kept(
+record ConsulDetails(
     String node,
     String nodeAddress,
     String name,
@@ -36,20 +36,20 @@ record Kept(
     String maintenance) {
 
   /** Returns null for an instance of another protocol. */
-  static @Nullable Kept of(@Nullable Instance instance) {
+  static @Nullable ConsulDetails of(@Nullable Instance instance) {
     return instance != null && instance.origin().via().equals(ConsulFlags.NAME)
         ? parse(instance.origin().details())
         : null;
   }
 
   /** Returns null for an instance of another protocol. */
-  static @Nullable Kept of(@Nullable Draft draft) {
+  static @Nullable ConsulDetails of(@Nullable Draft draft) {
     return draft != null && draft.via().equals(ConsulFlags.NAME) ? parse(draft.details()) : null;
   }
 
   /** Any client with the permission may have written the value, so nothing in it is trusted. */
-  private static Kept parse(JsonObject json) {
-    return new Kept(
+  private static ConsulDetails parse(JsonObject json) {
+    return new ConsulDetails(
         text(json, "node"),
         text(json, "nodeAddress"),
         text(json, "name"),
@@ -79,14 +79,14 @@ record Kept(
 
   /** Returns the name in the catalogue, where an id must be unique among all nodes. */
   InstanceName nameIn(Namespace namespace) {
-    String suffix = node.equals(Site.SHARED_NODE) ? "" : "@" + node;
+    String suffix = node.equals(ConsulSettings.SHARED_NODE) ? "" : "@" + node;
     return new InstanceName(
         new ServiceName(namespace, RegistryAccess.segment(name)),
         RegistryAccess.segment(id + suffix));
   }
 
-  Kept inMaintenance(String reason) {
-    return new Kept(
+  ConsulDetails inMaintenance(String reason) {
+    return new ConsulDetails(
         node, nodeAddress, name, id, address, tags, weights, tagOverride, added, checks, reason);
   }
 

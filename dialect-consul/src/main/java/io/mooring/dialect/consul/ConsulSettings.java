@@ -11,7 +11,7 @@ import java.util.Set;
  * @param namespace that of requests which name none
  * @param sharedNode whether all callers are one node; otherwise each address is one
  */
-record Site(Namespace namespace, String datacenter, boolean sharedNode) {
+record ConsulSettings(Namespace namespace, String datacenter, boolean sharedNode) {
 
   static final String SHARED_NODE = "mooring";
 
