@@ -138,7 +138,7 @@
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
     <!-- The short form of the faults. -->
-    <fault.volume>-Dimages=20 -Daway.writes=2000 -Dcombinations=selected</fault.volume>
+    <fault.volume>-Dimages=20 -Daway.writes=2000</fault.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
@@ -860,16 +860,14 @@
       </build>
     </profile>
     <profile>
-      <!-- Everything, as .ci/run has it: the long tests, and more rounds of the random ones. -->
+      <!-- The static checks and all tests, with more rounds of the random ones, as in the shards of .ci/run. -->
       <id>long</id>
       <properties>
-        <test.excluded>faults &amp; !long</test.excluded>
+        <test.excluded>none</test.excluded>
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <rounds>3</rounds>
-        <!-- Selects the planted bugs; .ci/run gives the hash. -->
-        <commit>HEAD</commit>
         <spotless.check.skip>false</spotless.check.skip>
-        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3 -Dmutants.commit=${commit}</test.volume>
+        <test.volume>-Dmooring.seeds=80 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3</test.volume>
         <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
         <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
         <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>
@@ -885,6 +883,7 @@
       <properties>
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
+        <test.volume />
         <fault.volume />
         <rounds>5</rounds>
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>

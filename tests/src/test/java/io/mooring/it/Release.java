@@ -20,7 +20,10 @@ public enum Release {
   FIRST_PROTOCOL("a915225d"),
 
   /** The first that can separate values from their keys, in format 3 of the engines. */
-  SEPARATE_VALUES("fd4ad8f6");
+  SEPARATE_VALUES("fd4ad8f6"),
+
+  /** The first with health checks and namespaces in the registry's values, and with dialects. */
+  DIALECTS("0b211f89");
 
   private final String commit;
 

@@ -25,7 +25,7 @@ final class Invariants {
   /** Beginning of the last column of a rule without a proof; the reason follows it. */
   static final String LATER = "later: ";
 
-  private static final String ID = "[PRSMLWJCFBOX][0-9]{1,2}";
+  private static final String ID = "[PRSMLWJCFBOXG][0-9]{1,2}";
   private static final Pattern ROW = Pattern.compile("\\| (" + ID + ") \\| (.+?) \\| (.*?) ?\\|");
   private static final Pattern COVERS =
       Pattern.compile(
@@ -38,14 +38,14 @@ final class Invariants {
 
   /**
    * Returns the document with its last column updated from the sources. The reason of a rule
-   * without a proof stays.
+   * without a proof stays, and a proof that is gone leaves the column empty.
    */
   static String update(String document, Map<String, TreeSet<String>> proofs) {
     StringBuilder out = new StringBuilder();
     for (String line : document.lines().toList()) {
       Matcher row = ROW.matcher(line);
-      if (row.matches() && proofs.containsKey(row.group(1))) {
-        String where = String.join(", ", proofs.get(row.group(1)));
+      if (row.matches() && (proofs.containsKey(row.group(1)) || !row.group(3).startsWith(LATER))) {
+        String where = String.join(", ", proofs.getOrDefault(row.group(1), new TreeSet<>()));
         line = "| " + row.group(1) + " | " + row.group(2) + " | " + where + " |";
       }
       out.append(line).append('\n');
@@ -78,15 +78,15 @@ final class Invariants {
     return unproven;
   }
 
-  /** Returns the classes that prove each rule, from all sources of the project. */
+  /** Returns the classes that prove each rule: assertions, and the tests that CI runs. */
   static Map<String, TreeSet<String>> proofs() {
     Map<String, TreeSet<String>> proofs = new TreeMap<>();
     for (Path file : Sources.javaFiles()) {
       String name = file.getFileName().toString().replace(".java", "");
-      if (Sources.name(file).contains("/src/test/")) {
-        collect(COVERS, Sources.read(file), name, proofs);
-      } else {
+      if (!Sources.name(file).contains("/src/test/")) {
         collect(CHECK, Sources.read(file), name + " (assertion)", proofs);
+      } else if (Shards.runs(file)) {
+        collect(COVERS, Sources.read(file), name, proofs);
       }
     }
     return proofs;

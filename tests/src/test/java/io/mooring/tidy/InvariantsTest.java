@@ -21,7 +21,7 @@ class InvariantsTest {
           Sources.root().resolve("docs/guarantees.md"),
           Sources.root().resolve("docs/internals/invariants.md"));
 
-  private final Map<String, TreeSet<String>> proofs = Invariants.proofs();
+  private static final Map<String, TreeSet<String>> PROOFS = Invariants.proofs();
 
   private static String allPages() {
     return PAGES.stream().map(Sources::read).collect(Collectors.joining());
@@ -34,13 +34,13 @@ class InvariantsTest {
 
   @Test
   void sourcesNameOnlyRulesOfThePages() {
-    assertThat(Invariants.rules(allPages()).keySet()).containsAll(proofs.keySet());
+    assertThat(Invariants.rules(allPages()).keySet()).containsAll(PROOFS.keySet());
   }
 
   @Test
   void theLastColumnIsUpToDate() throws IOException {
     for (Path page : PAGES) {
-      String updated = Invariants.update(Sources.read(page), proofs);
+      String updated = Invariants.update(Sources.read(page), PROOFS);
       if (Boolean.getBoolean("invariants.rewrite")) {
         Files.writeString(page, updated);
       }
@@ -57,6 +57,12 @@ class InvariantsTest {
     Invariants.addTest("@Cov" + "ers(\"R1\") void a() {}", "ATest", found);
     assertThat(Invariants.update(document, found))
         .isEqualTo("| R1 | One leader. | ATest |\n| R2 | Grows. | later: soon |\n");
+  }
+
+  @Test
+  void aProofThatIsGoneNoLongerCounts() {
+    String updated = Invariants.update("| R1 | One leader. | ATest |\n", Map.of());
+    assertThat(Invariants.unproven(updated)).containsExactly("R1");
   }
 
   @Test

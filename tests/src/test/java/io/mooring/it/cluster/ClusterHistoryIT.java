@@ -15,7 +15,6 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestReporter;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,8 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * error in etcd.
  *
  * <p>{@code -Dhistory.rounds=…} runs more rounds, and {@code -Dhistory.engines=lmdb,lmdb,lmdb}
- * selects other engines. {@code -Dhistory.long=true} adds membership changes, for which etcd
- * requires connections that have lasted five seconds.
+ * selects other engines.
  */
 @Tag("long")
 class ClusterHistoryIT {
@@ -156,7 +154,6 @@ class ClusterHistoryIT {
   /** A member that lost all its data rejoins under a new id, and a fourth member joins. */
   @ParameterizedTest
   @ValueSource(strings = {"etcd", "mooring"})
-  @EnabledIfSystemProperty(named = "history.long", matches = "true")
   void membersCanBeReplacedAndAdded(String name, TestReporter reporter) {
     try (ServerCluster cluster = ServerCluster.start(temp, programs(name));
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {

@@ -6,7 +6,6 @@ import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
-import io.mooring.it.Combinations;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +45,6 @@ class KillHistoryIT {
   void historyUnderKillsIsLinearizable(String name, TestReporter reporter) {
     long seed = Seed.of("history.seed");
     Random random = new Random(seed);
-    Combinations.selectedIf(!name.equals("etcd"));
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring(name);
     try (ServerCluster server = ServerCluster.start(temp, program, 1);
         Workload load = Workload.start(server.clientPorts(), seed, CLIENTS)) {

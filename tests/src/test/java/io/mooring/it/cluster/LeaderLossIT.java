@@ -7,7 +7,6 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
-import io.mooring.it.Combinations;
 import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
@@ -53,7 +52,6 @@ class LeaderLossIT {
   @ValueSource(strings = {"etcd", "mooring"})
   @Covers({"P23", "F2"})
   void writesResumeSoonAfterTheLeaderIsKilled(String name, TestReporter reporter) {
-    Combinations.selectedIf(!name.equals("etcd"));
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring("lmdb");
     List<Long> standstills = new ArrayList<>();
     int lostVotes = 0;

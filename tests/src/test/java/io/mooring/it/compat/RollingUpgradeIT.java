@@ -6,7 +6,6 @@ import io.mooring.api.etcdserverpb.MoveLeaderRequest;
 import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
-import io.mooring.it.Combinations;
 import io.mooring.it.Release;
 import io.mooring.it.cluster.KeptState;
 import io.mooring.it.cluster.Program;
@@ -42,7 +41,7 @@ class RollingUpgradeIT {
 
   /** One member at a time, as docs/production.md describes, and then back. */
   @ParameterizedTest
-  @EnumSource(names = {"FIRST_PROTOCOL", "SEPARATE_VALUES"})
+  @EnumSource(names = {"FIRST_PROTOCOL", "SEPARATE_VALUES", "DIALECTS"})
   void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {
     List<Program> previous =
         Stream.of("lmdb", "rocksdb", "memory").map(engine -> previous(release, engine)).toList();
@@ -74,7 +73,6 @@ class RollingUpgradeIT {
     "SEPARATE_VALUES, false", "SEPARATE_VALUES, true"
   })
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
-    Combinations.selectedIf(previousSends == (release == Release.SEPARATE_VALUES));
     Program previous = previous(release, "lmdb", NO_HELD_LOG);
     Program present = Program.mooring("lmdb", NO_HELD_LOG);
     Program sender = previousSends ? previous : present;

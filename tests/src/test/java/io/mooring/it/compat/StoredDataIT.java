@@ -20,7 +20,6 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.ResponseHeader;
-import io.mooring.it.Combinations;
 import io.mooring.it.Release;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
@@ -75,8 +74,6 @@ class StoredDataIT {
     "SEPARATE_VALUES, rocksdb, 3, " + SEPARATE
   })
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
-    // RollingUpgradeIT has the later releases with each engine in its default format.
-    Combinations.selectedIf(release == Release.FIRST_FORMAT || flag != null);
     List<String> old = with(release.command(temp), flag);
     List<String> present = with(ServerProcess.javaCommand(), flag);
     Path data = temp.resolve("data");
