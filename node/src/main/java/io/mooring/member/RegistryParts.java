@@ -4,6 +4,7 @@ import io.mooring.auth.Logins;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.store.Transactions;
 import io.mooring.config.DialectSettings;
 import io.mooring.console.HeldLeases;
 import io.mooring.dialect.Dialect;
@@ -93,7 +94,7 @@ final class RegistryParts {
         core.info(),
         core.raft(),
         own.access(),
-        services.localClient(hub, own),
+        new Transactions(services.localClient(hub, own)),
         services.leaseClient(hub.loop()));
   }
 
@@ -104,7 +105,7 @@ final class RegistryParts {
         loop,
         core.raft(),
         own.access(),
-        services.localClient(own),
+        new Transactions(services.localClient(own)),
         services.leaseClient(loop),
         services.minTtlSeconds());
   }
@@ -135,6 +136,7 @@ final class RegistryParts {
         (settings, server) -> {
           RegistryAccess access =
               new RegistryAccess(
+                  settings.name(),
                   loop,
                   new RegistryAccess.Shared(
                       core.info().memberId(),
@@ -146,7 +148,12 @@ final class RegistryParts {
                       core.loops().connections()::maxConnections),
                   catalogueService(hub, own),
                   registrar(loop),
-                  new StoreAccess(own.access(), services.localClient(hub, own), own.lease()));
+                  new StoreAccess(
+                      loop,
+                      core.raft(),
+                      own.access(),
+                      services.localClient(hub, own),
+                      own.lease()));
           listeners.put(
               settings.name(),
               new DialectListener(

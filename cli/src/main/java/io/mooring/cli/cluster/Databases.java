@@ -54,7 +54,7 @@ final class Databases implements AutoCloseable {
     Draft draft =
         Draft.of(name, "api", List.of("postgres://" + address), Map.of("role", id))
             .put(new HealthCheck("tcp", probe, 0, 0, 0, HealthCheck.State.PASSING, ""));
-    cluster.await(cluster.client().put(name.key(true), draft.toValue(ControlValue.NONE).json()));
+    cluster.await(cluster.client().put(name.servingKey(), draft.toValue(ControlValue.NONE).json()));
   }
 
   private void failLater(NetServer server, int port) {

@@ -133,7 +133,7 @@ public final class CatalogueIndex {
   }
 
   private boolean hasChecks(InstanceName name) {
-    return Stream.of(name.key(true), name.key(false))
+    return Stream.of(name.servingKey(), name.standbyKey())
         .map(key -> instance(name.service(), key.getBytes(UTF_8)))
         .anyMatch(instance -> instance != null && !instance.checks().isEmpty());
   }

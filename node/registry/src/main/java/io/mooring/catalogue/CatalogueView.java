@@ -54,7 +54,17 @@ public record CatalogueView(
     return services.get(name.key());
   }
 
+  /** Returns the services of all namespaces; those of one stand together. */
+  public Iterable<Service> allServices() {
+    return TreeValues.of(services::cursor);
+  }
+
   /** Returns the services of a namespace, in the order of their names. */
+  public Iterable<Service> servicesOf(Namespace namespace) {
+    return TreeValues.of(() -> servicesIn(namespace));
+  }
+
+  /** Like {@link #servicesOf}, for a reader that pages by the keys of the tree. */
   public TreeCursor<Service> servicesIn(Namespace namespace) {
     KeyRange names = ServiceName.keysOf(namespace);
     return services.cursor(names.from(), names.to());
@@ -66,7 +76,7 @@ public record CatalogueView(
     if (service == null) {
       return null;
     }
-    Instance serving = service.instances().get(name.key(true).getBytes(UTF_8));
-    return serving != null ? serving : service.instances().get(name.key(false).getBytes(UTF_8));
+    Instance serving = service.instances().get(name.servingKey().getBytes(UTF_8));
+    return serving != null ? serving : service.instances().get(name.standbyKey().getBytes(UTF_8));
   }
 }

@@ -4,6 +4,7 @@ import static io.mooring.catalogue.Fields.atLeast;
 import static io.mooring.catalogue.Fields.required;
 import static io.mooring.catalogue.Fields.strings;
 import static io.mooring.catalogue.Fields.text;
+import static io.mooring.catalogue.Instance.DEFAULT_WEIGHT;
 import static io.mooring.client.internal.JsonFields.field;
 
 import io.mooring.catalogue.Instance.Registration;
@@ -26,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Decoders {
 
-  static final int DEFAULT_WEIGHT = 100;
   private static final int KITEX_WEIGHT = 10;
   private static final int SKYDNS_PRIORITY = 10;
 

@@ -97,7 +97,7 @@ public final class Draft {
       Instance.Registration decoded =
           Decoders.instance(
               stored.serving() ? Source.SERVING : Source.STANDBY,
-              name.key(stored.serving()).getBytes(UTF_8),
+              (stored.serving() ? name.servingKey() : name.standbyKey()).getBytes(UTF_8),
               stored.json());
       return decoded != null && decoded.layout() == Layout.MOORING;
     } catch (MalformedException e) {
@@ -115,11 +115,6 @@ public final class Draft {
    */
   public boolean isOurs() {
     return ours;
-  }
-
-  /** Returns whether a running program keeps the key, and would write it again. */
-  public boolean hasOwner() {
-    return leaseId != 0 && via().isEmpty();
   }
 
   /** See {@link Origin#via}; empty for a key that no member has written. */
@@ -241,7 +236,7 @@ public final class Draft {
   public boolean fitsCatalogue() {
     int reasons = Limits.INSTANCE_CHECKS * HealthCheck.MAX_REASON_CHARS;
     return json.toBuffer().length()
-            + name.key(false).getBytes(UTF_8).length
+            + name.standbyKey().getBytes(UTF_8).length
             + checks().stream().mapToInt(HealthCheck::sizeBytes).sum()
         <= Limits.CATALOGUE_ENTRY_BYTES - reasons;
   }

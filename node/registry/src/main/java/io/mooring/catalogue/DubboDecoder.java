@@ -93,7 +93,7 @@ final class DubboDecoder {
 
   private static int weight(Map<String, String> settings) {
     String weight = setting(settings, "weight");
-    return Math.max(0, atLeast(Integer.MIN_VALUE, weight, Decoders.DEFAULT_WEIGHT));
+    return Math.max(0, atLeast(Integer.MIN_VALUE, weight, Instance.DEFAULT_WEIGHT));
   }
 
   /** Dubbo 2.7 writes a setting that a provider inherits as {@code default.NAME}. */

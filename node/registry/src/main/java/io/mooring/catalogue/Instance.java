@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Instance {
 
+  /** The weight of an instance that names none, unless its framework has another default. */
+  public static final int DEFAULT_WEIGHT = 100;
+
   /** The heap of this object, its address, two array headers and its places in two trees. */
   private static final int FIXED_BYTES = 184;
 

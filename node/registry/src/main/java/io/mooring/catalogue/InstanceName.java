@@ -5,18 +5,32 @@ import io.mooring.client.internal.NamespaceKeys;
 /** Names an instance in the Java client's layout, and its keys. */
 public record InstanceName(ServiceName service, String id) {
 
-  /** Returns its key while it takes traffic, or while it does not. */
-  public String key(boolean serving) {
-    return keyIn(service.namespace().keys().instances(serving));
+  /** Returns its key while it takes traffic. */
+  public String servingKey() {
+    return keyIn(directories().serving());
+  }
+
+  /** Returns its key while it takes no traffic. */
+  public String standbyKey() {
+    return keyIn(directories().standby());
   }
 
   public String controlKey() {
-    return keyIn(service.namespace().keys().control());
+    return keyIn(directories().control());
   }
 
-  /** Returns the prefix of the keys of its TTL checks, each of which ends with a check's id. */
+  /** Returns the prefix of the keys of its TTL checks. */
   public String alivePrefix() {
-    return keyIn(service.namespace().keys().alive()) + "/";
+    return keyIn(directories().alive()) + "/";
+  }
+
+  /** Returns the key that exists while a TTL check is renewed in time. */
+  public String aliveKey(HealthCheck check) {
+    return alivePrefix() + check.id();
+  }
+
+  private NamespaceKeys directories() {
+    return service.namespace().keys();
   }
 
   private String keyIn(String directory) {

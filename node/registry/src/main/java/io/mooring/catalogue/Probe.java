@@ -22,6 +22,7 @@ public record Probe(
 
   public static final long DEFAULT_INTERVAL_MS = 10_000;
   public static final long DEFAULT_TIMEOUT_MS = 2_000;
+  public static final long MAX_TIMEOUT_MS = TimeUnit.SECONDS.toMillis(Limits.PROBE_TIMEOUT_SECONDS);
 
   private static final Set<String> SCHEMES = Set.of("http", "https", "tcp", "grpc", "grpcs");
   private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9!#$%&'*+.^_`|~-]+");
@@ -78,7 +79,7 @@ public record Probe(
         intervalMs >= 1_000 && intervalMs <= TimeUnit.DAYS.toMillis(1),
         "the interval of a check must be from 1s to 24h");
     require(
-        timeoutMs > 0 && timeoutMs <= TimeUnit.SECONDS.toMillis(Limits.PROBE_TIMEOUT_SECONDS),
+        timeoutMs > 0 && timeoutMs <= MAX_TIMEOUT_MS,
         "the timeout of a check must be from 1ms to " + Limits.PROBE_TIMEOUT_SECONDS + "s");
     require(
         Math.min(passes, failures) >= 1 && Math.max(passes, failures) <= MAX_IN_A_ROW,
@@ -151,8 +152,8 @@ public record Probe(
     return json;
   }
 
-  private static void putUnless(JsonObject json, String name, Object value, Object usual) {
-    if (!value.equals(usual)) {
+  private static void putUnless(JsonObject json, String name, Object value, Object byDefault) {
+    if (!value.equals(byDefault)) {
       json.put(name, value);
     }
   }

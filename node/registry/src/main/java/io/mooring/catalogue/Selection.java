@@ -95,6 +95,18 @@ public final class Selection {
     }
   }
 
+  /** Returns whether every instance of a service is selected. */
+  public boolean hasAll(Service service) {
+    return count(service).total() == service.tally().total();
+  }
+
+  /** Counts the selected instances of some services. */
+  public Tally count(Iterable<Service> services) {
+    Tally sum = new Tally();
+    services.forEach(service -> sum.addAll(count(service)));
+    return sum;
+  }
+
   /** Counts the selected instances of a service. */
   public Tally count(Service service) {
     if (conditions.isEmpty() && mayReadAll(service)) {

@@ -33,6 +33,16 @@ public record Service(
     return fullName.name();
   }
 
+  /** Returns its instances of any status, in the order of their keys. */
+  public Iterable<Instance> allInstances() {
+    return TreeValues.of(instances::cursor);
+  }
+
+  /** Returns whether no instance has another weight than {@link Instance#DEFAULT_WEIGHT}. */
+  public boolean hasDefaultWeights() {
+    return !tally.hasOtherWeights();
+  }
+
   /**
    * Returns the instances that take traffic, in the order of their keys. Nothing is copied: {@code
    * get} costs O(log n), so a reader can pick a few of very many.

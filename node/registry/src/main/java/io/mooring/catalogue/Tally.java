@@ -1,6 +1,7 @@
 package io.mooring.catalogue;
 
 import io.mooring.config.catalogue.Layout;
+import java.util.Arrays;
 import java.util.List;
 
 /** Counts instances by status and by framework. That of a {@link Service} never changes. */
@@ -10,6 +11,7 @@ public final class Tally {
 
   private final int[] byStatus;
   private final int[] byLayout;
+  private int otherWeights;
 
   Tally() {
     this(new int[Status.values().length], new int[LAYOUTS.size()]);
@@ -21,13 +23,28 @@ public final class Tally {
   }
 
   Tally copy() {
-    return new Tally(byStatus.clone(), byLayout.clone());
+    Tally copy = new Tally(byStatus.clone(), byLayout.clone());
+    copy.otherWeights = otherWeights;
+    return copy;
   }
 
   @SuppressWarnings("EnumOrdinal") // never stored
   void add(Instance instance, int count) {
     byStatus[instance.status().ordinal()] += count;
     byLayout[instance.layout().ordinal()] += count;
+    if (instance.weight() != Instance.DEFAULT_WEIGHT) {
+      otherWeights += count;
+    }
+  }
+
+  void addAll(Tally other) {
+    Arrays.setAll(byStatus, i -> byStatus[i] + other.byStatus[i]);
+    Arrays.setAll(byLayout, i -> byLayout[i] + other.byLayout[i]);
+    otherWeights += other.otherWeights;
+  }
+
+  boolean hasOtherWeights() {
+    return otherWeights > 0;
   }
 
   /** Returns the number of all instances. */

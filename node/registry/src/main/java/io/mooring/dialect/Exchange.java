@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.Loop;
 import io.mooring.service.call.CallContext;
 import io.netty.handler.codec.http.QueryStringDecoder;
@@ -46,6 +47,10 @@ public final class Exchange {
   /** Returns the caller's credentials and the deadline. */
   public CallContext context() {
     return context;
+  }
+
+  public Requester requester() {
+    return Requester.of(context);
   }
 
   public String method() {

@@ -8,15 +8,20 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.mooring.raft.Consensus;
@@ -31,6 +36,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All that a {@link Dialect} may use of its member. Each read and write of it is checked against
@@ -99,11 +105,63 @@ public final class RegistryAccess {
       return view.revision() + "," + user();
     }
 
+    /** Returns the instances of a service that the caller may see. */
+    public List<Instance> instancesOf(Service service) {
+      List<Instance> visible = new ArrayList<>();
+      selection.forEach(service, visible::add);
+      return visible;
+    }
+
+    /** Counts the instances of a namespace that the caller may see. */
+    public Tally count(Namespace namespace) {
+      return selection.count(view.servicesOf(namespace));
+    }
+
+    /** Returns a change in a namespace as the caller sees it; null if it sees none of it. */
+    public @Nullable Change visible(Change change, Namespace namespace) {
+      return selection.view(change, namespace, null);
+    }
+
+    /** Returns the name of the caller's user; empty while users are off. */
+    public String userName() {
+      return reader.user();
+    }
+
+    /** Returns what stands for the caller's permissions. */
+    public Permissions permissions() {
+      return new Permissions(reader.view().auth().revision(), reader.user());
+    }
+
+    /** Returns what is equal for two readings only if they see the same of everything. */
+    public Version versionOfAll() {
+      return new Version(List.of(view.revision()), permissions());
+    }
+
+    /**
+     * Returns what is equal for two readings only if they see the same of some services. Callers
+     * that may see all of their instances share a version, whatever else they may read.
+     */
+    public Version versionOf(List<Service> services) {
+      boolean seesAll = services.stream().allMatch(selection::hasAll);
+      List<Long> revisions = services.stream().map(Service::revision).toList();
+      return new Version(revisions, seesAll ? null : permissions());
+    }
+
     /** Returns a text that stands for the caller's permissions. */
     public String user() {
       return reader.view().auth().revision() + ":" + reader.user();
     }
   }
+
+  /** Two callers with equal permissions may read the same keys. */
+  public record Permissions(long authRevision, String user) {}
+
+  /**
+   * The key of a cached answer.
+   *
+   * @param permissions null if the answer is the same for all callers that see everything in it
+   */
+  public record Version(List<Long> revisions, @Nullable Permissions permissions) {}
 
   /** An instance, and the exact name of its service. */
   public record Named(ServiceName service, Instance instance) {
@@ -117,8 +175,15 @@ public final class RegistryAccess {
   private final CatalogueService service;
   private final InstanceRegistrar registrar;
   private final StoreAccess store;
+  private final InstanceAccess instances;
 
+  /**
+   * Creates the access of one dialect on a loop.
+   *
+   * @param dialect its name, which its instances have as their origin
+   */
   public RegistryAccess(
+      String dialect,
       VertxLoop loop,
       Shared member,
       CatalogueService service,
@@ -129,6 +194,7 @@ public final class RegistryAccess {
     this.service = service;
     this.registrar = registrar;
     this.store = store;
+    this.instances = new InstanceAccess(dialect, loop, member, registrar, store);
   }
 
   public VertxLoop loop() {
@@ -137,6 +203,10 @@ public final class RegistryAccess {
 
   public InstanceRegistrar registrar() {
     return registrar;
+  }
+
+  public InstanceAccess instances() {
+    return instances;
   }
 
   public StoreAccess store() {
@@ -184,6 +254,20 @@ public final class RegistryAccess {
   /** Returns the newest view, which may lag or not be whole. No permission is checked. */
   public CatalogueView view() {
     return member.catalogue.view();
+  }
+
+  /** Authenticates a requester, and reads the catalogue for it. Fails until that is loaded. */
+  public Future<Reading> read(Requester requester, Consistency consistency) {
+    return readWhatFits(requester.context(), consistency == Consistency.LINEARIZABLE);
+  }
+
+  /**
+   * Reads the newest view, with the permissions that the caller of an earlier reading has now.
+   *
+   * @throws io.mooring.api.error.EtcdException if its user is gone
+   */
+  public Reading refresh(Reading earlier) {
+    return again(earlier.reader());
   }
 
   /**

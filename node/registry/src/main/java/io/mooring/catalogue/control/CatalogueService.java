@@ -1,18 +1,14 @@
 package io.mooring.catalogue.control;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.error.TransportError;
-import io.mooring.api.error.WireError;
-import io.mooring.api.etcdserverpb.Compare;
-import io.mooring.api.etcdserverpb.DeleteRangeRequest;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.api.etcdserverpb.RequestOp;
-import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.base.MemberInfo;
+import io.mooring.catalogue.store.Decision;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
@@ -24,7 +20,6 @@ import io.mooring.raft.Consensus;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.leader.LeaseClient;
-import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
@@ -50,29 +45,24 @@ public final class CatalogueService {
   /** Questions of one list that are on their way to the leader, beside the renewals of clients. */
   private static final int PARALLEL_QUESTIONS = 16;
 
-  private static final int WRITE_ATTEMPTS = 10;
-
-  private static final WireError CONTENDED =
-      new TransportError(Code.ABORTED, "mooring: others keep changing the control key; try again");
-
   private static final Access SOME_KEY = Access.reading(new KeyRange(new byte[1], null, true));
 
   private final MemberInfo member;
   private final Consensus consensus;
   private final AccessControl access;
-  private final LocalClient client;
+  private final Transactions transactions;
   private final LeaseClient leases;
 
   public CatalogueService(
       MemberInfo member,
       Consensus consensus,
       AccessControl access,
-      LocalClient client,
+      Transactions transactions,
       LeaseClient leases) {
     this.member = member;
     this.consensus = consensus;
     this.access = access;
-    this.client = client;
+    this.transactions = transactions;
     this.leases = leases;
   }
 
@@ -159,7 +149,7 @@ public final class CatalogueService {
     if (view.members().isLearner(member.memberId())) {
       return Future.failedFuture(EtcdError.LEARNER_UNSUPPORTED.exception());
     }
-    Access writing = Access.writing(KeyRange.of(ByteString.copyFromUtf8(key), ByteString.EMPTY));
+    Access writing = Access.writing(Keys.key(key).range());
     return access.callerWith(context, view, writing).map(caller -> new Reader(caller, view));
   }
 
@@ -169,50 +159,32 @@ public final class CatalogueService {
    * @param edit from the old value to the new one; an empty text stands for no key
    */
   public Future<Void> edit(CallContext context, String key, UnaryOperator<String> edit) {
-    return edit(context, ByteString.copyFromUtf8(key), edit, WRITE_ATTEMPTS);
+    Read control = Read.key(key);
+    return transactions
+        .update(
+            Requester.of(context),
+            "the control key",
+            List.of(control),
+            found -> decide(found.one(control), edit))
+        .mapEmpty();
   }
 
-  private Future<Void> edit(
-      CallContext context, ByteString key, UnaryOperator<String> edit, int attempts) {
-    if (attempts == 0) {
-      return Future.failedFuture(CONTENDED.exception());
+  /** The result of the decision is whether the key changes. */
+  private static Decision<Boolean> decide(StoredKey stored, UnaryOperator<String> edit) {
+    String wanted = edit.apply(stored.text());
+    if (wanted.equals(stored.text())) {
+      return Decision.done(false);
     }
-    return client
-        .range(context, RangeRequest.newBuilder().setKey(key).build())
-        .compose(
-            found -> {
-              KeyValue old =
-                  found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
-              String before = old.getValue().toStringUtf8();
-              String after = edit.apply(before);
-              return after.equals(before)
-                  ? Future.succeededFuture(true)
-                  : client.txn(context, replace(key, old, after)).map(done -> done.getSucceeded());
-            })
-        .compose(done -> done ? Future.succeededFuture() : edit(context, key, edit, attempts - 1));
-  }
-
-  private static TxnRequest replace(ByteString key, KeyValue old, String value) {
-    RequestOp.Builder write = RequestOp.newBuilder();
-    if (value.isEmpty()) {
-      write.setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
-    } else {
-      write.setRequestPut(
-          PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value)));
-    }
-    return TxnRequest.newBuilder()
-        .addCompare(
-            Compare.newBuilder()
-                .setKey(key)
-                .setTarget(Compare.CompareTarget.MOD)
-                .setModRevision(old.getModRevision()))
-        .addSuccess(write)
-        .build();
+    Transaction write = new Transaction().ifUnchanged(stored);
+    return Decision.commit(
+        wanted.isEmpty() ? write.delete(stored.key()) : write.put(stored.key(), wanted), true);
   }
 
   /** Deletes a key, and returns whether it existed. */
   public Future<Boolean> delete(CallContext context, String key) {
-    return client.delete(context, ByteString.copyFromUtf8(key)).map(it -> it.getDeleted() > 0);
+    return transactions
+        .commit(Requester.of(context), new Transaction().delete(key))
+        .map(result -> result.deletedCount() > 0);
   }
 
   /**

@@ -1,184 +1,139 @@
 package io.mooring.catalogue.control;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.Compare;
-import io.mooring.api.etcdserverpb.DeleteRangeRequest;
-import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.RangeRequest;
-import io.mooring.api.etcdserverpb.RangeResponse;
-import io.mooring.api.etcdserverpb.RequestOp;
-import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceValue;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of an instance at one revision, and the transaction that replaces them. */
+/**
+ * The keys of an instance at one revision, and the transaction that replaces them. An instance has
+ * its serving key or its standby key, perhaps a control key, and a key for each TTL check that is
+ * renewed in time.
+ */
 final class InstanceKeys {
 
-  private final InstanceName name;
-  private final KeyValue serving;
-  private final KeyValue standby;
-  private final KeyValue control;
-  private final TxnResponse found;
+  /** The reads of the keys of one instance. */
+  record Reads(InstanceName name, Read serving, Read standby, Read control) {
 
-  /** Takes the response to {@link #read} or {@link #readWithChecks}. */
-  InstanceKeys(InstanceName name, TxnResponse found) {
-    this.name = name;
-    this.serving = keyValue(found, 0);
-    this.standby = keyValue(found, 1);
-    this.control = keyValue(found, 2);
-    this.found = found;
-  }
-
-  /**
-   * Returns the read of the three keys. It is linearizable, since the catalogue learns of a change
-   * before a serializable read shows it.
-   */
-  static TxnRequest read(InstanceName name) {
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (String key : List.of(name.key(true), name.key(false), name.controlKey())) {
-      txn.addSuccess(
-          RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(utf8(key))));
+    Reads(InstanceName name) {
+      this(
+          name,
+          Read.key(name.servingKey()),
+          Read.key(name.standbyKey()),
+          Read.key(name.controlKey()));
     }
-    return txn.build();
+
+    List<Read> all() {
+      return List.of(serving, standby, control);
+    }
   }
 
-  /** Like {@link #read}, and also reads the keys of the TTL checks. */
-  static TxnRequest readWithChecks(InstanceName name) {
-    String prefix = name.alivePrefix();
-    RangeRequest.Builder alive =
-        RangeRequest.newBuilder()
-            .setKey(utf8(prefix))
-            .setRangeEnd(utf8(prefix.substring(0, prefix.length() - 1) + (char) ('/' + 1)));
-    return read(name).toBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(alive)).build();
+  private final InstanceName name;
+  private final StoredKey serving;
+  private final StoredKey standby;
+  private final StoredKey control;
+
+  /** The instance before any edit; null if it has no key. */
+  private final @Nullable Draft before;
+
+  InstanceKeys(Reads reads, ReadResult found) {
+    this.name = reads.name;
+    this.serving = found.one(reads.serving);
+    this.standby = found.one(reads.standby);
+    this.control = found.one(reads.control);
+    this.before = draft();
   }
 
-  /** Returns the draft, in which the TTL checks without a key are critical. Needs those keys. */
-  @Nullable Draft withLapsedChecks() {
-    Draft draft = draft();
-    if (draft == null) {
+  /** Returns the stored instance, which the caller must not change; null if there is none. */
+  @Nullable Draft before() {
+    return before;
+  }
+
+  /** Returns a new draft of the stored instance; null if there is none. */
+  @Nullable Draft draft() {
+    StoredKey stored = stored();
+    if (!stored.exists()) {
       return null;
     }
-    List<ByteString> alive =
-        found.getResponses(3).getResponseRange().getKvsList().stream()
-            .map(KeyValue::getKey)
-            .toList();
-    for (HealthCheck check : draft.checks()) {
-      if (check.leaseId() != 0 && !alive.contains(utf8(aliveKey(check)))) {
-        String reason = "not renewed within " + check.ttlSeconds() + " s";
-        draft.put(check.onLease(0).with(HealthCheck.State.CRITICAL, reason));
-      }
-    }
-    return draft;
+    return Draft.read(name, new InstanceValue(serving.exists(), stored.text()), stored.leaseId());
   }
 
-  private static KeyValue keyValue(TxnResponse found, int index) {
-    RangeResponse range = found.getResponses(index).getResponseRange();
-    return range.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : range.getKvs(0);
-  }
-
-  private static boolean exists(KeyValue key) {
-    return key.getModRevision() != 0;
-  }
-
-  private KeyValue stored() {
-    return exists(serving) ? serving : standby;
-  }
-
-  /** Returns a new draft of the stored instance; null if it has no key. */
-  @Nullable Draft draft() {
-    return exists(stored())
-        ? Draft.read(
-            name,
-            new InstanceValue(exists(serving), stored().getValue().toStringUtf8()),
-            stored().getLease())
-        : null;
+  private StoredKey stored() {
+    return serving.exists() ? serving : standby;
   }
 
   /**
-   * Returns the write, on condition that none of the three keys has changed; null if the store is
-   * as wanted.
+   * Returns the write, on condition that the keys are unchanged; null if the store is as wanted.
    *
    * @param wanted null to remove the instance
    */
-  @Nullable TxnRequest write(@Nullable Draft wanted) {
-    if (wanted != null && !wanted.isOurs()) {
+  @Nullable Transaction write(@Nullable Draft wanted) {
+    if (wanted == null) {
+      return before == null ? null : removal();
+    }
+    if (!wanted.isOurs()) {
       return null;
     }
-    InstanceValue value =
-        wanted == null
-            ? null
-            : wanted.toValue(ControlValue.parseOrNone(control.getValue().toStringUtf8()));
-    if (wanted == null || value == null ? !exists(stored()) : isStored(value, wanted.leaseId())) {
-      return null;
-    }
-    TxnRequest.Builder txn =
-        TxnRequest.newBuilder()
-            .addCompare(unchanged(name.key(true), serving))
-            .addCompare(unchanged(name.key(false), standby))
-            .addCompare(unchanged(name.controlKey(), control));
-    if (wanted != null && value != null) {
-      txn.addSuccess(put(name.key(value.serving()), value.json(), wanted.leaseId()));
-      wanted.renewing().forEach(check -> txn.addSuccess(put(aliveKey(check), "", check.leaseId())));
-    }
-    for (boolean directory : List.of(true, false)) {
-      if (exists(directory ? serving : standby)
-          && (value == null || value.serving() != directory)) {
-        txn.addSuccess(delete(name.key(directory)));
-      }
-    }
-    Draft before = draft();
-    for (HealthCheck check : before == null ? List.<HealthCheck>of() : before.checks()) {
-      HealthCheck after = wanted == null ? null : wanted.check(check.id());
-      if (check.leaseId() != 0 && (after == null || after.leaseId() == 0)) {
-        txn.addSuccess(delete(aliveKey(check)));
-      }
-    }
-    return txn.build();
+    InstanceValue value = wanted.toValue(ControlValue.parseOrNone(control.text()));
+    return isStored(value, wanted.leaseId()) ? null : replacement(wanted, value);
   }
 
   private boolean isStored(InstanceValue value, long leaseId) {
-    Draft before = draft();
     return before != null
         && before.isOurs()
-        && value.serving() == exists(serving)
-        && leaseId == stored().getLease()
-        && new JsonObject(value.json()).equals(new JsonObject(stored().getValue().toStringUtf8()));
+        && value.serving() == serving.exists()
+        && leaseId == stored().leaseId()
+        && new JsonObject(value.json()).equals(stored().json());
   }
 
-  private String aliveKey(HealthCheck check) {
-    return name.alivePrefix() + check.id();
+  private Transaction removal() {
+    Transaction write = ifUnchanged();
+    deleteIfPresent(serving, write);
+    deleteIfPresent(standby, write);
+    deleteAliveKeysNotIn(null, write);
+    return write;
   }
 
-  private static Compare unchanged(String key, KeyValue found) {
-    return Compare.newBuilder()
-        .setKey(utf8(key))
-        .setTarget(Compare.CompareTarget.MOD)
-        .setModRevision(found.getModRevision())
-        .build();
+  private Transaction replacement(Draft wanted, InstanceValue value) {
+    StoredKey target = value.serving() ? serving : standby;
+    StoredKey other = value.serving() ? standby : serving;
+    Transaction write = ifUnchanged().put(target.key(), value.json(), wanted.leaseId());
+    for (HealthCheck check : wanted.renewing()) {
+      write.put(name.aliveKey(check), "", check.leaseId());
+    }
+    deleteIfPresent(other, write);
+    deleteAliveKeysNotIn(wanted, write);
+    return write;
   }
 
-  private static RequestOp put(String key, String value, long leaseId) {
-    return RequestOp.newBuilder()
-        .setRequestPut(
-            PutRequest.newBuilder().setKey(utf8(key)).setValue(utf8(value)).setLease(leaseId))
-        .build();
+  private Transaction ifUnchanged() {
+    return new Transaction().ifUnchanged(serving).ifUnchanged(standby).ifUnchanged(control);
   }
 
-  private static RequestOp delete(String key) {
-    return RequestOp.newBuilder()
-        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(utf8(key)))
-        .build();
+  private static void deleteIfPresent(StoredKey key, Transaction write) {
+    if (key.exists()) {
+      write.delete(key.key());
+    }
   }
 
-  private static ByteString utf8(String text) {
-    return ByteString.copyFromUtf8(text);
+  /** Deletes the keys of the TTL checks that had a lease, and are gone or have none afterwards. */
+  private void deleteAliveKeysNotIn(@Nullable Draft wanted, Transaction write) {
+    if (before == null) {
+      return;
+    }
+    for (HealthCheck check : before.checks()) {
+      HealthCheck after = wanted == null ? null : wanted.check(check.id());
+      if (check.leaseId() != 0 && (after == null || after.leaseId() == 0)) {
+        write.delete(name.aliveKey(check));
+      }
+    }
   }
 }

@@ -1,58 +1,78 @@
 package io.mooring.catalogue.control;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
-import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.store.Decision;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transactions;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
-import io.mooring.machine.auth.AuthTable;
-import io.mooring.machine.auth.Caller;
 import io.mooring.machine.lease.Lease;
-import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
-import io.mooring.service.call.Credentials;
 import io.mooring.service.leader.LeaseClient;
-import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one place in a member that writes the keys of instances. Each edit reads them, and writes on
- * condition that they are unchanged; both go through the KV service with the caller's credentials.
+ * The one place in a member that writes the keys of instances. Every change takes these steps:
+ *
+ * <ol>
+ *   <li>Check that the requester may write both keys of the instance.
+ *   <li>Read its keys. The read is linearizable, since the catalogue learns of a change before a
+ *       local read shows it.
+ *   <li>Apply the rule of {@link Ownership}, and then the change, to a {@link Draft}.
+ *   <li>Renew or grant the leases that the draft asks for.
+ *   <li>Write what differs, on condition that the keys are unchanged; otherwise read them again.
+ * </ol>
+ *
+ * <p>So a change may be called several times, and must have no effect but its result. What it
+ * throws ends the request; an {@link IllegalArgumentException} becomes an error for the caller.
  *
  * <p>One for each loop that uses it, and confined to that.
  */
 public final class InstanceRegistrar {
 
-  private static final int ATTEMPTS = 10;
-  private static final long OWN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
-  private static final WireError CONTENDED =
-      new TransportError(Code.ABORTED, "mooring: others keep changing the instance; try again");
+  private static final String SUBJECT = "the instance";
   private static final WireError TOO_LARGE =
       new TransportError(
           Code.INVALID_ARGUMENT, "mooring: the instance is too large for the catalogue");
 
-  /** A change of an instance. It is called again if the instance changes before it is stored. */
+  /** Makes the instance that a door registers. */
+  @FunctionalInterface
+  public interface Registration {
+    /**
+     * Returns what is to be stored.
+     *
+     * @param own the stored instance if this door has registered it; otherwise null
+     */
+    Draft apply(@Nullable Draft own);
+  }
+
+  /** Changes an instance that a door has registered. */
+  @FunctionalInterface
+  public interface Update {
+    /** Returns what is to be stored, which may be the argument; null removes the instance. */
+    @Nullable Draft apply(Draft own);
+  }
+
+  /** Changes, adds or removes an instance of any door. */
   @FunctionalInterface
   public interface Edit {
     /**
-     * Returns what is to be stored, which may be the argument; null for no instance. What it throws
-     * ends the edit, and an {@link IllegalArgumentException} becomes an error for the caller.
+     * Returns what is to be stored, which may be the argument; null for no instance.
      *
      * @param stored null if there is no such instance
      */
@@ -62,7 +82,7 @@ public final class InstanceRegistrar {
   private final Loop loop;
   private final Consensus consensus;
   private final AccessControl access;
-  private final LocalClient client;
+  private final Transactions transactions;
   private final LeaseClient leases;
   private final long minTtlSeconds;
 
@@ -75,122 +95,188 @@ public final class InstanceRegistrar {
       Loop loop,
       Consensus consensus,
       AccessControl access,
-      LocalClient client,
+      Transactions transactions,
       LeaseClient leases,
       long minTtlSeconds) {
     this.loop = loop;
     this.consensus = consensus;
     this.access = access;
-    this.client = client;
+    this.transactions = transactions;
     this.leases = leases;
     this.minTtlSeconds = minTtlSeconds;
   }
 
-  /** Returns the context of a write that no request causes, and which is made as root. */
+  /** Returns the requester of a write that no request causes, and which is made as root. */
+  public Requester member() {
+    return Requester.member(loop, consensus);
+  }
+
   public CallContext asRoot() {
-    Caller root = new Caller(AuthTable.ROOT, consensus.view().auth().revision());
-    return new CallContext(loop, loop.nowNs() + OWN_TIMEOUT_NS, Credentials.of(root), false);
+    return member().context();
+  }
+
+  public Future<Boolean> edit(CallContext context, InstanceName name, Edit edit) {
+    return edit(Requester.of(context), name, edit);
+  }
+
+  public Future<?> mayEdit(CallContext context, InstanceName name) {
+    return requireWrite(Requester.of(context), name);
+  }
+
+  public Future<Boolean> renewLease(CallContext context, long leaseId) {
+    return renewLease(Requester.of(context), leaseId);
+  }
+
+  public Future<Boolean> renewCheck(
+      CallContext context,
+      InstanceName name,
+      @Nullable Instance known,
+      String checkId,
+      HealthCheck.State state,
+      String reason) {
+    return renewCheck(Requester.of(context), name, known, checkId, state, reason);
   }
 
   /**
-   * Changes, adds or removes an instance. The caller must be allowed to write both of its keys.
+   * Adds or replaces an instance.
+   *
+   * @param door as in {@link Ownership}
+   */
+  public Future<Void> register(
+      Requester requester, InstanceName name, String door, Registration registration) {
+    Edit replace =
+        stored -> {
+          if (stored == null) {
+            return registration.apply(null);
+          }
+          Ownership.checkMayReplace(door, stored);
+          return registration.apply(Ownership.belongsTo(door, stored) ? stored : null);
+        };
+    return edit(requester, name, replace).mapEmpty();
+  }
+
+  /** Changes an instance of a door in place, and returns false if there is no such instance. */
+  public Future<Boolean> update(
+      Requester requester, InstanceName name, String door, Update update) {
+    Edit change =
+        stored -> {
+          if (stored == null) {
+            return null;
+          }
+          Ownership.checkMayChange(door, stored);
+          return update.apply(stored);
+        };
+    return edit(requester, name, change);
+  }
+
+  /** Removes an instance, and returns false if there is none. */
+  public Future<Boolean> deregister(Requester requester, InstanceName name, String door) {
+    Edit remove =
+        stored -> {
+          if (stored != null) {
+            Ownership.checkMayReplace(door, stored);
+          }
+          return null;
+        };
+    return edit(requester, name, remove);
+  }
+
+  /**
+   * Edits an instance whatever its door is. It is for what all doors have in common, such as the
+   * result of a check.
    *
    * @return whether the instance existed before
    */
-  public Future<Boolean> edit(CallContext context, InstanceName name, Edit edit) {
+  public Future<Boolean> edit(Requester requester, InstanceName name, Edit edit) {
+    InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
     // Checked here, since an edit that changes nothing writes nothing, and may still renew.
-    return mayEdit(context, name).compose(allowed -> attempt(context, name, edit, ATTEMPTS));
-  }
-
-  /** Fails unless the caller may write both keys of an instance. */
-  public Future<?> mayEdit(CallContext context, InstanceName name) {
-    return mayWrite(context, name.key(true)).compose(allowed -> mayWrite(context, name.key(false)));
-  }
-
-  private Future<View> mayWrite(CallContext context, String key) {
-    return access.local(
-        context, () -> Access.writing(new KeyRange(key.getBytes(UTF_8), null, true)));
-  }
-
-  private Future<Boolean> attempt(CallContext context, InstanceName name, Edit edit, int attempts) {
-    if (attempts == 0) {
-      return Future.failedFuture(CONTENDED.exception());
-    }
-    return client
-        .txn(context, InstanceKeys.read(name))
+    return requireWrite(requester, name)
         .compose(
-            found -> {
-              InstanceKeys keys = new InstanceKeys(name, found);
-              Draft stored = keys.draft();
-              Draft wanted = checked(edit, stored);
-              return withLeases(context, wanted, keys.draft())
-                  .compose(ready -> write(context, keys.write(wanted)))
-                  .compose(
-                      done ->
-                          done
-                              ? Future.succeededFuture(stored != null)
-                              : attempt(context, name, edit, attempts - 1));
-            });
+            allowed ->
+                transactions.updateAsync(
+                    requester,
+                    SUBJECT,
+                    reads.all(),
+                    found -> decide(requester, new InstanceKeys(reads, found), edit)));
   }
 
-  private static @Nullable Draft checked(Edit edit, @Nullable Draft stored) {
-    boolean fitted = stored == null || stored.fitsCatalogue();
+  /** Fails unless the requester may write both keys of an instance. */
+  public Future<?> requireWrite(Requester requester, InstanceName name) {
+    return requireWrite(requester, name.servingKey())
+        .compose(allowed -> requireWrite(requester, name.standbyKey()));
+  }
+
+  private Future<?> requireWrite(Requester requester, String key) {
+    return access.local(requester.context(), () -> Access.writing(Keys.key(key).range()));
+  }
+
+  private Future<Decision<Boolean>> decide(Requester requester, InstanceKeys keys, Edit edit) {
+    Draft wanted = apply(edit, keys.draft());
+    Future<?> leased =
+        wanted == null ? Future.succeededFuture() : attachLeases(requester, wanted, keys.before());
+    return leased.map(ready -> new Decision<>(keys.write(wanted), keys.before() != null));
+  }
+
+  private static @Nullable Draft apply(Edit edit, @Nullable Draft stored) {
+    boolean wasTooLarge = stored != null && !stored.fitsCatalogue();
+    Draft wanted;
     try {
-      Draft wanted = edit.apply(stored);
-      if (wanted != null && !wanted.fitsCatalogue() && (fitted || !wanted.equals(stored))) {
-        throw TOO_LARGE.exception();
-      }
-      return wanted;
+      wanted = edit.apply(stored);
     } catch (IllegalArgumentException e) {
       throw new TransportError(Code.INVALID_ARGUMENT, "mooring: " + e.getMessage()).exception();
     }
-  }
-
-  private Future<Boolean> write(CallContext context, @Nullable TxnRequest write) {
-    return write == null
-        ? Future.succeededFuture(true)
-        : client.txn(context, write).map(TxnResponse::getSucceeded);
+    if (wanted == null || wanted.fitsCatalogue()) {
+      return wanted;
+    }
+    // A large value that was written directly must still get the results of its checks.
+    boolean changedInPlace = wanted.equals(stored);
+    if (wasTooLarge && changedInPlace) {
+      return wanted;
+    }
+    throw TOO_LARGE.exception();
   }
 
   /** Gives a draft the leases that it asks for. One that is not used afterwards expires empty. */
-  private Future<?> withLeases(
-      CallContext context, @Nullable Draft wanted, @Nullable Draft before) {
-    List<Future<?>> all = new ArrayList<>();
-    if (wanted == null) {
-      return Future.succeededFuture();
-    }
+  private Future<?> attachLeases(Requester requester, Draft wanted, @Nullable Draft before) {
+    List<Future<?>> attached = new ArrayList<>();
     if (wanted.ownLeaseSeconds() > 0) {
-      long had = before != null && before.via().equals(wanted.via()) ? before.leaseId() : 0;
-      all.add(renewOrGrant(context, had, wanted.ownLeaseSeconds()).map(wanted::lease));
+      boolean sameDoor = before != null && Ownership.belongsTo(wanted.via(), before);
+      long leaseId = before != null && sameDoor ? before.leaseId() : 0;
+      attached.add(renewOrGrant(requester, leaseId, wanted.ownLeaseSeconds()).map(wanted::lease));
     }
     for (HealthCheck check : wanted.renewing()) {
       HealthCheck earlier = before == null ? null : before.check(check.id());
-      all.add(
-          renewOrGrant(context, earlier == null ? 0 : earlier.leaseId(), check.ttlSeconds())
+      long leaseId = earlier == null ? 0 : earlier.leaseId();
+      attached.add(
+          renewOrGrant(requester, leaseId, check.ttlSeconds())
               .map(lease -> wanted.put(check.onLease(lease))));
     }
-    return Future.all(all);
+    return Future.all(attached);
   }
 
-  private Future<Long> renewOrGrant(CallContext context, long leaseId, long ttlSeconds) {
+  /** Renews a lease if it is alive and has the TTL; otherwise grants one. Returns the id. */
+  private Future<Long> renewOrGrant(Requester requester, long leaseId, long ttlSeconds) {
     Lease lease = consensus.view().leases().get(leaseId);
-    Future<Boolean> renewed =
-        lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds)
-            ? renewLease(context, leaseId)
-            : Future.succeededFuture(false);
-    return renewed.compose(
-        alive -> alive ? Future.succeededFuture(leaseId) : client.grant(context, ttlSeconds));
+    if (lease == null || lease.ttlSeconds() != Math.max(minTtlSeconds, ttlSeconds)) {
+      return transactions.grant(requester, ttlSeconds);
+    }
+    return renewLease(requester, leaseId)
+        .compose(
+            alive ->
+                alive
+                    ? Future.succeededFuture(leaseId)
+                    : transactions.grant(requester, ttlSeconds));
   }
 
   /**
-   * Renews a lease, if the caller may write its keys: its id may come from a value that the caller
-   * has written.
+   * Renews a lease, if the requester may write its keys: its id may come from a value that the
+   * requester has written.
    *
-   * @return false if the lease has ended
+   * @return false if the lease has expired
    */
-  public Future<Boolean> renewLease(CallContext context, long leaseId) {
+  public Future<Boolean> renewLease(Requester requester, long leaseId) {
     return access
-        .local(context, () -> Access.writingKeysOf(leaseId))
+        .local(requester.context(), () -> Access.writingKeysOf(leaseId))
         .compose(allowed -> leases.renew(leaseId))
         .map(ttlSeconds -> ttlSeconds > 0);
   }
@@ -203,46 +289,78 @@ public final class InstanceRegistrar {
    * @return false if the cluster has no such TTL check
    */
   public Future<Boolean> renewCheck(
-      CallContext context,
+      Requester requester,
       InstanceName name,
       @Nullable Instance known,
       String checkId,
       HealthCheck.State state,
       String reason) {
     HealthCheck check = known == null ? null : known.check(checkId);
-    Future<Boolean> renewed =
-        check != null && check.state() == state && check.leaseId() != 0
-            ? renewLease(context, check.leaseId())
-            : Future.succeededFuture(false);
+    if (check == null || !isAliveIn(state, check)) {
+      return writeCheck(requester, name, checkId, state, reason);
+    }
+    return renewLease(requester, check.leaseId())
+        .compose(
+            alive ->
+                alive
+                    ? Future.succeededFuture(true)
+                    : writeCheck(requester, name, checkId, state, reason));
+  }
+
+  private static boolean isAliveIn(HealthCheck.State state, HealthCheck check) {
+    return check.state() == state && check.leaseId() != 0;
+  }
+
+  private Future<Boolean> writeCheck(
+      Requester requester,
+      InstanceName name,
+      String checkId,
+      HealthCheck.State state,
+      String reason) {
     AtomicBoolean found = new AtomicBoolean();
     Edit report =
         stored -> {
-          HealthCheck current = stored == null ? null : stored.check(checkId);
-          found.set(current != null && current.ttlSeconds() > 0);
-          return stored == null || current == null || !found.get()
-              ? stored
-              : stored.renew(
-                  current.state() == state && current.leaseId() != 0
-                      ? current
-                      : current.with(state, reason));
+          HealthCheck check = stored == null ? null : stored.check(checkId);
+          if (stored == null || check == null || check.ttlSeconds() == 0) {
+            found.set(false);
+            return stored;
+          }
+          found.set(true);
+          return stored.renew(isAliveIn(state, check) ? check : check.with(state, reason));
         };
-    return renewed.compose(
-        done ->
-            done
-                ? Future.succeededFuture(true)
-                : edit(context, name, report).map(existed -> found.get()));
+    return edit(requester, name, report).map(existed -> found.get());
   }
 
   /**
-   * Applies the control key, and makes the TTL checks critical whose keys have ended. It acts as
+   * Applies the control key, and makes the TTL checks critical whose keys have expired. It acts as
    * root: the permission for a control key is enough to change the instance.
-   *
-   * @return false if a key has changed since the read
    */
-  Future<Boolean> reconcile(InstanceName name) {
-    return client
-        .txn(asRoot(), InstanceKeys.readWithChecks(name))
-        .map(found -> new InstanceKeys(name, found))
-        .compose(keys -> write(asRoot(), keys.write(keys.withLapsedChecks())));
+  Future<?> reconcile(InstanceName name) {
+    InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
+    Read alive = Read.prefix(name.alivePrefix());
+    List<Read> all = new ArrayList<>(reads.all());
+    all.add(alive);
+    return transactions.update(
+        member(),
+        SUBJECT,
+        all,
+        found -> {
+          InstanceKeys keys = new InstanceKeys(reads, found);
+          Draft draft = keys.draft();
+          if (draft != null) {
+            failLapsedChecks(draft, found.all(alive));
+          }
+          return new Decision<>(keys.write(draft), true);
+        });
+  }
+
+  private static void failLapsedChecks(Draft draft, List<StoredKey> aliveKeys) {
+    List<String> alive = aliveKeys.stream().map(StoredKey::key).toList();
+    for (HealthCheck check : draft.checks()) {
+      if (check.leaseId() != 0 && !alive.contains(draft.name().aliveKey(check))) {
+        String reason = "not renewed within " + check.ttlSeconds() + " s";
+        draft.put(check.onLease(0).with(HealthCheck.State.CRITICAL, reason));
+      }
+    }
   }
 }

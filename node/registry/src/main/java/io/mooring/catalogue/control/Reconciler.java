@@ -37,6 +37,8 @@ public final class Reconciler {
   private final ReconcileQueue queue;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
   private int active;
+
+  /** Whether the log has a warning for the failures since the last success. */
   private boolean warned;
 
   public Reconciler(Loop loop, InstanceRegistrar registrar, ReconcileQueue queue) {
@@ -60,20 +62,15 @@ public final class Reconciler {
   }
 
   private void pump() {
-    for (InstanceName next; active < MAX_ACTIVE && (next = queue.poll()) != null; ) {
-      InstanceName instance = next;
+    while (active < MAX_ACTIVE) {
+      InstanceName instance = queue.poll();
+      if (instance == null) {
+        break;
+      }
       active++;
       registrar
           .reconcile(instance)
-          .onComplete(
-              done -> {
-                warned &= done.failed();
-                if (done.succeeded() ? done.result() : givesUp(done.cause())) {
-                  loop.execute(this::release);
-                } else {
-                  var unused = loop.timer(RETRY_NS, () -> retry(instance));
-                }
-              });
+          .onComplete(done -> succeeded(), cause -> failed(instance, cause));
     }
     if (active == 0) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
@@ -82,16 +79,22 @@ public final class Reconciler {
     }
   }
 
-  private boolean givesUp(Throwable cause) {
+  private void succeeded() {
+    warned = false;
+    loop.execute(this::release);
+  }
+
+  private void failed(InstanceName instance, Throwable cause) {
     if (cause instanceof EtcdException refused && refused.error() == EtcdError.STOPPED) {
-      return true; // the next start finds the instance again
+      loop.execute(this::release); // the next start finds the instance again
+      return;
     }
     if (!warned) {
       warned = true;
       LOG.warn(
           "cannot apply a drain, a weight or a check yet; trying again: {}", cause.getMessage());
     }
-    return false;
+    var unused = loop.timer(RETRY_NS, () -> retry(instance));
   }
 
   private void retry(InstanceName instance) {

@@ -30,9 +30,11 @@ public final class Transactions {
    * @param succeeded whether its conditions held
    * @param nestedSucceeded whether the branch that ran has a nested transaction, and the conditions
    *     of the first of them held
+   * @param deletedCount keys that the branch has deleted, without those of nested transactions
    * @param revision that of the store afterwards
    */
-  public record Result(boolean succeeded, boolean nestedSucceeded, long revision) {
+  public record Result(
+      boolean succeeded, boolean nestedSucceeded, long deletedCount, long revision) {
 
     private static Result of(TxnResponse response) {
       boolean nestedSucceeded =
@@ -41,8 +43,15 @@ public final class Transactions {
               .findFirst()
               .map(nested -> nested.getResponseTxn().getSucceeded())
               .orElse(false);
+      long deletedCount =
+          response.getResponsesList().stream()
+              .mapToLong(step -> step.getResponseDeleteRange().getDeleted())
+              .sum();
       return new Result(
-          response.getSucceeded(), nestedSucceeded, response.getHeader().getRevision());
+          response.getSucceeded(),
+          nestedSucceeded,
+          deletedCount,
+          response.getHeader().getRevision());
     }
   }
 

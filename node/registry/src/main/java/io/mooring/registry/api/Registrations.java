@@ -11,6 +11,7 @@ import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.mooring.registry.web.Arguments;
@@ -34,9 +35,20 @@ public final class Registrations {
   private static final String VIA = "api";
   private static final List<String> CHECK_FIELDS =
       List.of(
-          ("id url ttl interval timeout passes failures removeAfter"
-                  + " method headers body redirects verify serverName")
-              .split(" "));
+          "id",
+          "url",
+          "ttl",
+          "interval",
+          "timeout",
+          "passes",
+          "failures",
+          "removeAfter",
+          "method",
+          "headers",
+          "body",
+          "redirects",
+          "verify",
+          "serverName");
   private static final Set<String> TYPED_CHECK_FIELDS =
       Set.of("passes", "failures", "headers", "redirects", "verify");
 
@@ -62,17 +74,18 @@ public final class Registrations {
   Future<Buffer> register(CallContext context, Arguments arguments) {
     Draft wanted = draft(arguments);
     InstanceName name = wanted.name();
+    Requester requester = Requester.of(context);
     return registrar
-        .mayEdit(context, name)
+        .requireWrite(requester, name)
         .compose(allowed -> policy.admit(loop.context(), wanted.checks()))
         .compose(
-            admitted -> registrar.edit(context, name, stored -> replace(stored, draft(arguments))))
+            admitted ->
+                registrar.register(requester, name, VIA, own -> replace(own, draft(arguments))))
         .compose(stored -> describe(context, name));
   }
 
   /** Registering again changes no status: a probe keeps its result. */
   private static Draft replace(@Nullable Draft stored, Draft wanted) {
-    checkUnowned(stored);
     for (HealthCheck check : wanted.checks()) {
       HealthCheck earlier = stored == null ? null : stored.check(check.id());
       if (check.probe() != null && earlier != null && earlier.continues(check)) {
@@ -80,15 +93,6 @@ public final class Registrations {
       }
     }
     return wanted;
-  }
-
-  private static void checkUnowned(@Nullable Draft stored) {
-    if (stored != null && stored.hasOwner()) {
-      throw WebApi.error(
-              Code.ABORTED,
-              "a running program keeps this instance, and would write it again; drain it instead")
-          .exception();
-    }
   }
 
   private static Draft draft(Arguments arguments) {
@@ -176,13 +180,8 @@ public final class Registrations {
   }
 
   Future<Buffer> deregister(CallContext context, Arguments arguments) {
-    InstanceRegistrar.Edit remove =
-        stored -> {
-          checkUnowned(stored);
-          return null;
-        };
     return registrar
-        .edit(context, nameOf(arguments), remove)
+        .deregister(Requester.of(context), nameOf(arguments), VIA)
         .map(existed -> JsonObject.of("deleted", existed).toBuffer());
   }
 
@@ -199,7 +198,9 @@ public final class Registrations {
     return catalogue
         .current(loop)
         .compose(
-            view -> registrar.renewCheck(context, name, view.instance(name), check, state, reason))
+            view ->
+                registrar.renewCheck(
+                    Requester.of(context), name, view.instance(name), check, state, reason))
         .map(
             found -> {
               if (!found) {

@@ -1,0 +1,58 @@
+package io.mooring.catalogue.control;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.mooring.catalogue.Draft;
+
+/**
+ * The one rule for which door may change an instance that exists. A door is named as in {@link
+ * io.mooring.catalogue.Origin#via}; an instance whose program writes its own key belongs to none.
+ *
+ * <pre>
+ *   the instance was registered                      replace, remove   change in place
+ *   through this door                                yes               yes
+ *   otherwise, and no running program keeps it       yes               OTHER_PROTOCOL
+ *   otherwise, and a lease or a TTL check is alive   KEPT_BY_PROGRAM   OTHER_PROTOCOL
+ * </pre>
+ *
+ * A running program would register its instance again, so a replacement or a removal would not
+ * last. A change in place needs the details of a protocol, which only its own instances have.
+ */
+public final class Ownership {
+
+  /** Refuses a replacement or a removal. Over HTTP it is 409. */
+  public static final WireError KEPT_BY_PROGRAM =
+      new TransportError(
+          Code.ABORTED,
+          "mooring: a running program keeps this instance, and would write it again; drain it"
+              + " instead");
+
+  /** Refuses a change in place. */
+  public static final WireError OTHER_PROTOCOL =
+      new TransportError(
+          Code.INVALID_ARGUMENT, "this instance is registered through another protocol");
+
+  private Ownership() {}
+
+  static boolean belongsTo(String door, Draft stored) {
+    return stored.via().equals(door);
+  }
+
+  static void checkMayReplace(String door, Draft stored) {
+    if (!belongsTo(door, stored) && isKeptByProgram(stored)) {
+      throw KEPT_BY_PROGRAM.exception();
+    }
+  }
+
+  static void checkMayChange(String door, Draft stored) {
+    if (!belongsTo(door, stored)) {
+      throw OTHER_PROTOCOL.exception();
+    }
+  }
+
+  private static boolean isKeptByProgram(Draft stored) {
+    return stored.leaseId() != 0
+        || stored.checks().stream().anyMatch(check -> check.leaseId() != 0);
+  }
+}
