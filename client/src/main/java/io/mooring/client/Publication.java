@@ -81,6 +81,10 @@ final class Publication {
 
   private State state = State.DUE;
   private @Nullable Registration owner;
+
+  /** The future through which the application gets the {@link #owner}. */
+  private CompletableFuture<Registration> ownerResult = new CompletableFuture<>();
+
   private Seniority seniority = new Seniority();
   private ServiceInstance wanted;
 
@@ -134,10 +138,23 @@ final class Publication {
     return owner != null;
   }
 
+  /**
+   * Whether another registration must be refused. An owner whose future has failed or was cancelled
+   * does not count: the application knows of that some steps before the owner is closed.
+   */
+  boolean isTaken() {
+    return isOwned() && !ownerResult.isCompletedExceptionally();
+  }
+
   // What the registration wants.
 
-  void open(Registration by, ServiceInstance instance, CompletableFuture<Void> stored) {
+  void open(
+      Registration by,
+      CompletableFuture<Registration> result,
+      ServiceInstance instance,
+      CompletableFuture<Void> stored) {
     owner = by;
+    ownerResult = result;
     seniority = new Seniority();
     fallback = instance;
     checked = "";

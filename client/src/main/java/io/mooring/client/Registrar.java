@@ -60,6 +60,8 @@ final class Registrar {
     CompletableFuture<Registration> made = new CompletableFuture<>();
     CompletableFuture<Void> stored = new CompletableFuture<>();
     Runnable withdraw = () -> steps.then(made, Registrar::withdraw, error -> {});
+    CompletableFuture<Registration> result =
+        steps.handOver(stored.thenCompose(done -> made), withdraw);
     steps.run(
         () -> {
           if (closed) {
@@ -71,7 +73,7 @@ final class Registrar {
           Publication publication =
               service.publications.computeIfAbsent(
                   instance.id(), id -> new Publication(this, client, steps, instance));
-          if (publication.isOwned()) {
+          if (publication.isTaken()) {
             stored.completeExceptionally(
                 new MooringException(
                     Reason.ALREADY_EXISTS,
@@ -80,11 +82,11 @@ final class Registrar {
           }
           Registration registration = new Registration(this, publication, instance);
           made.complete(registration);
-          publication.open(registration, instance, stored);
+          publication.open(registration, result, instance, stored);
           steps.then(stored, done -> {}, error -> withdraw.run());
           failLate(stored, Reason.UNAVAILABLE, "the registration of " + instance.name());
         });
-    return steps.handOver(stored.thenCompose(done -> made), withdraw);
+    return result;
   }
 
   private static void withdraw(Registration unwanted) {

@@ -300,6 +300,21 @@ abstract class RegistryCases {
   }
 
   @Test
+  void anIdIsFreeAsSoonAsItsRegistrationIsCancelled() {
+    for (int round = 0; round < 20; round++) {
+      ServiceInstance second = instance("a").toBuilder().version("v" + round).build();
+      CompletableFuture<Registration> first = registry.register(instance("a"));
+      if (!first.cancel(false)) {
+        get(first).close();
+      }
+      try (Registration again = get(registry.register(second))) {
+        get(again.setStatus(Status.UP));
+        assertThat(get(registry.instances(name))).containsExactly(second);
+      }
+    }
+  }
+
+  @Test
   void aClosedClientRefusesRegistrations() {
     MooringClient closed = target.client().build();
     Registration registration = get(closed.registry().register(instance("a")));
