@@ -22,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("sized")
 class ClusterSimTest {
 
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 2);
+  private static final int SHORT_SEEDS = 2;
+  private static final int SEEDS = Integer.getInteger("sim.seeds", SHORT_SEEDS);
   private static final long FIRST_SEED = Long.getLong("sim.seed", 1);
   private static final long LENGTH_NS = Long.getLong("sim.seconds", 15) * Settings.SECOND;
 
@@ -57,7 +58,7 @@ class ClusterSimTest {
           "canceled transfer",
           "resumed transfer");
 
-  private static final boolean LONG_BUILD = FIRST_SEED == 1 && SEEDS >= 16;
+  private static final boolean LONG_BUILD = FIRST_SEED == 1 && SEEDS > SHORT_SEEDS;
   private static final int MOST_SEEDS = 100;
 
   @TempDir Path directory;
