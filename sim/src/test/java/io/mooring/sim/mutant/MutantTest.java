@@ -48,7 +48,6 @@ class MutantTest {
     return Stream.of(Mutant.values()).limit(Volume.of(1, Mutant.values().length));
   }
 
-  @Tag("sized")
   @ParameterizedTest
   @MethodSource("planted")
   void everyBugIsFound(Mutant mutant) throws Exception {
