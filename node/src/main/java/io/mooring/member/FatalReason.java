@@ -24,6 +24,9 @@ public record FatalReason(String text, boolean defect) {
         return new FatalReason(
             String.valueOf(fault.getMessage()), fault.kind() != EngineException.Kind.FULL);
       }
+      if (cause instanceof Exclusion.ExcludedException excluded) {
+        return new FatalReason(String.valueOf(excluded.getMessage()), false);
+      }
       if (cause instanceof LogException fault) {
         return new FatalReason(String.valueOf(fault.getMessage()), fault.getCause() == null);
       }

@@ -28,13 +28,13 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
+import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.Recovery;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.ServiceLimits;
 import io.mooring.snapshot.SnapshotService;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +54,7 @@ public final class MemberCore {
   private final MemberTls tls;
   private final MemberStorage storage;
 
-  private final AtomicBoolean removed = new AtomicBoolean();
+  private final Exclusion exclusion;
   private final MemberInfo info;
   private final SpaceQuota quota;
   private final ClusterCapacity capacity;
@@ -83,6 +83,7 @@ public final class MemberCore {
     this.tls = tls;
     this.storage = storage;
     this.host = host;
+    exclusion = new Exclusion(this, host.removed());
     Identity identity = storage.identity();
     info =
         new MemberInfo(
@@ -181,6 +182,7 @@ public final class MemberCore {
                 apply::view,
                 names,
                 capacity,
+                new DirectoryGuard(info.memberId(), storage.directories().ids(), exclusion),
                 this::removed),
             linkLoop,
             loops.peer());
@@ -249,8 +251,8 @@ public final class MemberCore {
   public void removed() {
     // Until the forced entry is replayed, members of the former cluster are asked, and may say so.
     boolean forcing = config.rules().forceNewCluster() && !raft.serving().isComplete();
-    if (!forcing && removed.compareAndSet(false, true)) {
-      host.removed().run();
+    if (!forcing) {
+      exclusion.removed();
     }
   }
 
@@ -329,6 +331,10 @@ public final class MemberCore {
 
   public NodeConfig config() {
     return config;
+  }
+
+  Exclusion exclusion() {
+    return exclusion;
   }
 
   FirstFault fatal() {

@@ -57,6 +57,8 @@ public final class MemberStorage {
   private final MvccEngine engine;
   private final SegmentLog log;
   private final Bootstrap bootstrap;
+  private final DirectoryRecords directories;
+  private final boolean blank;
 
   private MemberStorage(
       Host host,
@@ -66,7 +68,8 @@ public final class MemberStorage {
       PinRegistry pins,
       MvccEngine engine,
       SegmentLog log,
-      Bootstrap bootstrap) {
+      Bootstrap bootstrap,
+      DirectoryRecords directories) {
     this.host = host;
     this.configured = configured;
     this.directory = directory;
@@ -75,6 +78,8 @@ public final class MemberStorage {
     this.pins = pins;
     this.engine = engine;
     this.log = log;
+    this.directories = directories;
+    this.blank = log.previous().index() == 0 && log.last().index() <= InitialEntries.FIRST_INDEX;
   }
 
   /**
@@ -136,9 +141,11 @@ public final class MemberStorage {
             "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
                 + " never use it for data that matters");
       }
+      DirectoryRecords directories = new DirectoryRecords(directory, files);
       directory.seal();
       directory.warnIfShared();
-      return new MemberStorage(host, configured, directory, events, pins, engine, log, bootstrap);
+      return new MemberStorage(
+          host, configured, directory, events, pins, engine, log, bootstrap, directories);
     } catch (IOException | LogException | EngineException e) {
       close(log, engine, directory);
       throw new StartException("data-dir: " + directory.root() + ": " + e.getMessage());
@@ -210,6 +217,16 @@ public final class MemberStorage {
   /** The cluster as far as it was known before the log was read. */
   public Bootstrap bootstrap() {
     return bootstrap;
+  }
+
+  /** The ids of this data directory and of those of the other members. */
+  DirectoryRecords directories() {
+    return directories;
+  }
+
+  /** Whether the directory held no data at the start: no entry of a leader, and no backup. */
+  boolean wasBlank() {
+    return blank;
   }
 
   PinRegistry pins() {

@@ -174,6 +174,7 @@ public final class RunningMember implements AutoCloseable {
       return member;
     } catch (EtcdException e) {
       member.undoStart();
+      core.exclusion().afterFailedStart();
       throw new StartException("ended before it could serve: " + e.getMessage());
     } catch (RuntimeException | LinkageError e) {
       member.undoStart();
@@ -212,6 +213,9 @@ public final class RunningMember implements AutoCloseable {
       catalogue.start(core.apply()::addEventSink);
     }
     publish();
+    Futures.awaitWithoutLimit(
+        core.fatal().or(core.storage().directories().flush(loops.caller())),
+        "storing the ids of data directories");
     background.serve(core.apply()::addLeaseSink);
     core.network().leaderRequests().open(core.raft(), background.leases(), api.clusterService());
     core.network().leaderRequests().openInquiries(api::inquire);

@@ -1,7 +1,9 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
@@ -54,6 +56,9 @@ final class OutgoingStream implements FrameChannel.Listener {
   private String version = "";
   private boolean closed;
 
+  /** The directory ids that the other member has got on this stream. */
+  private DirectoryIds shown = DirectoryIds.getDefaultInstance();
+
   private OutgoingStream(PeerNetwork network, long memberId, String route, FrameChannel channel) {
     this.network = network;
     this.loop = network.raftLoop();
@@ -76,7 +81,9 @@ final class OutgoingStream implements FrameChannel.Listener {
     OutgoingStream stream = new OutgoingStream(network, memberId, route, channel);
     stream.loop.timer(stream.config.connectTimeoutNs(), stream::welcomeTimedOut);
     channel.open(stream);
-    channel.write(PeerFrame.newBuilder().setGreeting(network.self().greeting(memberId)).build());
+    PeerGreeting greeting = network.streamGreeting(memberId);
+    stream.shown = greeting.getDirectories();
+    channel.write(PeerFrame.newBuilder().setGreeting(greeting).build());
     return stream.welcomed.future();
   }
 
@@ -102,6 +109,13 @@ final class OutgoingStream implements FrameChannel.Listener {
       PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
       meter.sentBytes.add(frame.getSerializedSize());
       channel.write(frame);
+    }
+  }
+
+  /** Sends the directory ids at once, if this member has learned more since it last did. */
+  void showDirectories() {
+    if (!shown.equals(network.directories())) {
+      writePing();
     }
   }
 
@@ -167,6 +181,8 @@ final class OutgoingStream implements FrameChannel.Listener {
     closed(new RefusedException(welcome.getText()));
     if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
       network.events().removed();
+    } else if (welcome.getRefusal() == PeerWelcome.Refusal.OTHER_DIRECTORY) {
+      network.meet(memberId, welcome.getDirectories());
     }
   }
 
@@ -197,6 +213,10 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   private void writePing() {
     PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(loop.nowNs());
+    if (!shown.equals(network.directories())) {
+      shown = network.directories();
+      frame.setDirectories(shown);
+    }
     MemberCapacity capacity = network.events().capacity();
     channel.write((capacity == null ? frame : frame.setCapacity(capacity)).build());
   }

@@ -29,6 +29,9 @@ public interface PeerEvents {
   /** Reports that, according to another member, this one was removed from the cluster. */
   void removed();
 
+  /** Returns the voters according to this member. */
+  List<Long> voters();
+
   /** Returns what this member reports with its pings; null for nothing. */
   default @Nullable MemberCapacity capacity() {
     return null;

@@ -113,6 +113,13 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
+  /** See {@link OutgoingStream#showDirectories}. */
+  void showDirectories() {
+    if (stream != null) {
+      stream.showDirectories();
+    }
+  }
+
   /** Closes the link for good. */
   void close() {
     closed = true;

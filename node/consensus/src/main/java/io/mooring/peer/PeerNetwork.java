@@ -1,10 +1,12 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
@@ -52,6 +54,7 @@ public final class PeerNetwork {
   private final VertxLoop loop;
   private final VertxLoop peerLoop;
   private final PeerIdentity self;
+  private final DirectoryGuard directories;
   private final PeerConfig config;
   private final PeerEvents events;
   private final HostResolver resolver;
@@ -91,16 +94,18 @@ public final class PeerNetwork {
       VertxLoop raftLoop,
       VertxLoop peerLoop,
       PeerIdentity self,
+      DirectoryGuard directories,
       PeerConfig config,
       PeerEvents events,
       PeerRequestHandler requests) {
-    this(raftLoop, peerLoop, self, config, events, requests, HostResolver.SYSTEM);
+    this(raftLoop, peerLoop, self, directories, config, events, requests, HostResolver.SYSTEM);
   }
 
   PeerNetwork(
       VertxLoop raftLoop,
       VertxLoop peerLoop,
       PeerIdentity self,
+      DirectoryGuard directories,
       PeerConfig config,
       PeerEvents events,
       PeerRequestHandler requests,
@@ -109,6 +114,7 @@ public final class PeerNetwork {
     this.loop = raftLoop;
     this.peerLoop = peerLoop;
     this.self = self;
+    this.directories = directories;
     this.config = config;
     this.events = events;
     this.random = new Random(self.process());
@@ -160,6 +166,17 @@ public final class PeerNetwork {
   public void update(PeerAddresses current) {
     addresses = current;
     loop.execute(this::updateLinks);
+  }
+
+  /**
+   * Tells the others that this member {@linkplain DirectoryGuard#served has served}. Any thread.
+   */
+  public void served() {
+    loop.execute(
+        () -> {
+          directories.served();
+          showDirectories();
+        });
   }
 
   /**
@@ -312,6 +329,24 @@ public final class PeerNetwork {
     }
   }
 
+  /**
+   * Passes the directory ids that another member has sent to the {@link DirectoryGuard}.
+   *
+   * @return the refusal of that member, or null
+   */
+  @Nullable PeerWelcome meet(long memberId, DirectoryIds shown) {
+    long disputed = directories.meet(memberId, shown, events.voters());
+    if (disputed != DirectoryGuard.NO_CONFLICT) {
+      return otherDirectory(disputed);
+    }
+    showDirectories();
+    return null;
+  }
+
+  private void showDirectories() {
+    links.values().forEach(PeerLink::showDirectories);
+  }
+
   @Nullable PeerLink link(long memberId) {
     return links.get(memberId);
   }
@@ -360,9 +395,37 @@ public final class PeerNetwork {
     }
   }
 
-  /** See {@link PeerIdentity#check}. */
+  /** What this member knows about data directories now. */
+  DirectoryIds directories() {
+    return directories.ids();
+  }
+
+  /** Creates the greeting of a stream of Raft messages or of a snapshot. */
+  PeerGreeting streamGreeting(long to) {
+    return self.greeting(to).toBuilder().setDirectories(directories.ids()).build();
+  }
+
+  /**
+   * Decides about a greeting as {@link PeerIdentity#check} does, and compares its directory ids. A
+   * conflict comes before a removal, which counts only within one history.
+   */
   PeerWelcome check(PeerGreeting greeting) {
-    return self.check(greeting, addresses.removed());
+    PeerWelcome welcome = self.check(greeting, addresses.removed());
+    if (welcome.getRefusal() != Refusal.NONE && welcome.getRefusal() != Refusal.REMOVED) {
+      return welcome;
+    }
+    long disputed = directories.conflict(greeting.getFrom(), greeting.getDirectories());
+    return disputed == DirectoryGuard.NO_CONFLICT ? welcome : otherDirectory(disputed);
+  }
+
+  private PeerWelcome otherDirectory(long memberId) {
+    String text =
+        "member %s has served with another data directory: it has lost its data, and must be"
+                .formatted(name(memberId))
+            + " replaced";
+    return PeerIdentity.refusal(Refusal.OTHER_DIRECTORY, text).toBuilder()
+        .setDirectories(directories.ids())
+        .build();
   }
 
   /** Moves a connection that has just been upgraded to the raft loop. */

@@ -69,13 +69,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     switch (frame.getBodyCase()) {
       case GREETING -> greeting(frame.getGreeting());
       case BATCH -> batch(frame.getBatch());
-      case PING -> {
-        pinged = true;
-        if (frame.hasCapacity() && greeted) {
-          network.events().reported(memberId, frame.getCapacity());
-        }
-        respond(PeerFrame.newBuilder().setPong(frame.getPing()));
-      }
+      case PING -> ping(frame);
       case WELCOME, PONG, RECEIVING -> malformed("a response in place of a request");
       case BODY_NOT_SET -> malformed("an empty frame");
     }
@@ -159,16 +153,28 @@ final class PeerReceiver implements FrameChannel.Listener {
     greetedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
     PeerWelcome answer = sessions.accept(greeting, this);
     if (answer.getRefusal() != Refusal.NONE) {
-      network
-          .warnings()
-          .warn("refused member " + network.name(greeting.getFrom()) + ": " + answer.getText());
-      refuse(answer);
+      refuseMember(greeting.getFrom(), answer);
       return;
     }
     greeted = true;
     memberId = greeting.getFrom();
     respond(PeerFrame.newBuilder().setWelcome(answer));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
+  }
+
+  private void ping(PeerFrame frame) {
+    pinged = true;
+    if (frame.hasDirectories() && greeted) {
+      PeerWelcome refusal = network.meet(memberId, frame.getDirectories());
+      if (refusal != null) {
+        refuseMember(memberId, refusal);
+        return;
+      }
+    }
+    if (frame.hasCapacity() && greeted) {
+      network.events().reported(memberId, frame.getCapacity());
+    }
+    respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
 
   private void batch(PeerBatch batch) {
@@ -219,6 +225,11 @@ final class PeerReceiver implements FrameChannel.Listener {
   private void malformed(String what) {
     network.warnings().warn("refused a peer stream: " + what);
     refuse(PeerIdentity.refusal(Refusal.MALFORMED, what));
+  }
+
+  private void refuseMember(long senderId, PeerWelcome refusal) {
+    network.warnings().warn("refused member " + network.name(senderId) + ": " + refusal.getText());
+    refuse(refusal);
   }
 
   private void refuse(PeerWelcome refusal) {

@@ -66,6 +66,9 @@ final class PeerSessions {
    */
   PeerWelcome accept(PeerGreeting greeting, PeerReceiver stream) {
     PeerWelcome welcome = network.check(greeting);
+    if (welcome.getRefusal() == Refusal.NONE || welcome.getRefusal() == Refusal.OTHER_DIRECTORY) {
+      network.meet(greeting.getFrom(), greeting.getDirectories());
+    }
     if (welcome.getRefusal() == Refusal.NONE) {
       String duplicate = open(greeting, stream);
       if (duplicate != null) {

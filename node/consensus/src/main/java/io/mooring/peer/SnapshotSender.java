@@ -363,7 +363,7 @@ final class SnapshotSender {
                 self.memberId(), request.memberId, request.term, opened.metadata());
         TransferHeader.Builder header =
             TransferHeader.newBuilder()
-                .setGreeting(self.greeting(request.memberId))
+                .setGreeting(network.streamGreeting(request.memberId))
                 .setSnapshot(MessageCodec.encode(message))
                 .setLeastBytes(opened.leastBytes())
                 .setTransferId(id)

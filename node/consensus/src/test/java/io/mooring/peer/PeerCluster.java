@@ -1,6 +1,7 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.eventloop.VertxLoop;
@@ -65,11 +66,13 @@ public final class PeerCluster implements AutoCloseable {
 
   /** The network of one member. */
   @SuppressWarnings("NullAway.Init") // the network needs the port
-  public final class Peer implements PeerEvents {
+  public final class Peer implements PeerEvents, DirectoryGuard.Listener {
     final ConcurrentLinkedQueue<Message> received = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Long> unreachable = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Long> down = new ConcurrentLinkedQueue<>();
     final AtomicBoolean removed = new AtomicBoolean();
+    final ConcurrentLinkedQueue<Long> excludedBy = new ConcurrentLinkedQueue<>();
+    volatile DirectoryIds storedDirectories = DirectoryIds.getDefaultInstance();
     final AtomicBoolean full = new AtomicBoolean();
     public final long id;
     final VertxLoop loop;
@@ -98,7 +101,29 @@ public final class PeerCluster implements AutoCloseable {
               process,
               List.of(advertised == null ? url() : advertised),
               tls);
-      network = new PeerNetwork(loop, peerLoop, self, config, this, answers, resolver);
+      DirectoryGuard directories =
+          new DirectoryGuard(id, DirectoryIds.newBuilder().setOwn(process).build(), this);
+      network = new PeerNetwork(loop, peerLoop, self, directories, config, this, answers, resolver);
+    }
+
+    @Override
+    public List<Long> voters() {
+      return List.copyOf(network.addresses().urls().keySet());
+    }
+
+    @Override
+    public void changed(DirectoryIds ids) {
+      storedDirectories = ids;
+    }
+
+    @Override
+    public void dataLost(long witnessId) {
+      excludedBy.add(witnessId);
+    }
+
+    @Override
+    public void otherHistory(List<Long> voterIds) {
+      excludedBy.addAll(voterIds);
     }
 
     /** Binds the listener again on the same port. */

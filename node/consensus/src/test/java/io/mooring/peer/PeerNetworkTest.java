@@ -64,6 +64,42 @@ class PeerNetworkTest {
     assertThat(two.network.connectedForNs(1)).isNotNegative();
   }
 
+  /** The third member has never met the first one, and knows its directory from the second. */
+  @Test
+  @Covers("R30")
+  void aMemberThatHasServedIsRefusedWithAnotherDirectory() {
+    Peer one = cluster.member(1);
+    Peer two = cluster.member(2);
+    cluster.connect(one, two);
+    connected(one, two);
+    one.network.served();
+    await().until(() -> two.storedDirectories.containsServed(1));
+    one.close();
+    Peer three = cluster.member(3);
+    cluster.connect(two, three);
+    await().until(() -> three.storedDirectories.containsServed(1));
+    two.close();
+
+    Peer emptied = cluster.member(1);
+    cluster.connect(emptied, three);
+    await().until(() -> emptied.excludedBy.contains(3L));
+    assertThat(three.network.connectedForNs(1)).isNegative();
+    assertThat(three.excludedBy).isEmpty();
+  }
+
+  @Test
+  void aMemberThatHasNotServedMayReturnWithAnotherDirectory() {
+    Peer one = cluster.member(1);
+    Peer two = cluster.member(2);
+    cluster.connect(one, two);
+    connected(one, two);
+    one.close();
+    Peer emptied = cluster.member(1);
+    cluster.connect(emptied, two);
+    connected(emptied, two);
+    assertThat(emptied.excludedBy).isEmpty();
+  }
+
   /** A joining member must respond to its leader before its own table lists the leader. */
   @Test
   void aMemberThatGreetsHasALinkUntilItIsRemoved() {

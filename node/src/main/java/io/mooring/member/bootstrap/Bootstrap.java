@@ -202,6 +202,9 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     List<Long> ids = founders.stream().map(Member::getID).toList();
     List<String> own = PeerUrls.texts(own(config));
     Identity identity = new Identity(MemberIds.cluster(ids), MemberIds.member(own, token));
+    if (running != null) {
+      refuseIfAdded(running, identity, own);
+    }
     if (running != null && running.clusterId() == identity.clusterId()) {
       refuseIfStarted(config, running.members(), identity.memberId());
     }
@@ -211,6 +214,20 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         Command.newBuilder()
             .setFoundCluster(FoundCluster.newBuilder().addAllMembers(founders))
             .build());
+  }
+
+  /** Refuses to found a cluster with a member that "member add" has given another id. */
+  private static void refuseIfAdded(Found running, Identity identity, List<String> ownUrls) {
+    for (Member member : running.members()) {
+      if (member.getID() != identity.memberId()
+          && member.getName().isEmpty()
+          && ownUrls.equals(member.getPeerURLsList())) {
+        throw new StartException(
+            ("initial-cluster-state: is new, but cluster %x runs already, and expects member %x at"
+                    + " these peer URLs; set it to existing")
+                .formatted(running.clusterId(), member.getID()));
+      }
+    }
   }
 
   private static Bootstrap join(NodeConfig config, @Nullable Found found) {

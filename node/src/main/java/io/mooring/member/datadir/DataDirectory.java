@@ -1,5 +1,6 @@
 package io.mooring.member.datadir;
 
+import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *   member/log/        segments of the log, or a link to wal-dir, see {@link LogDirectory}
  *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
  *   member/engine-1/   one generation of one engine
+ *   member/DIRECTORIES the ids of this directory and those of others, see {@link DirectoryFile}
  *   member/dns-labels  the service that each DNS label stands for; only with listen-dns
  *   fixtures/          certificates of auto-tls and peer-auto-tls
  * </pre>
@@ -158,6 +160,42 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /**
+   * Takes back a first start that the cluster has refused, so that the next start is a first one,
+   * too. Files of others stay.
+   *
+   * @param root is not open
+   */
+  public static void discardMember(Path root) {
+    try {
+      DirectoryLock held = DirectoryLock.take(root);
+      try {
+        // From here on, a crash leaves what looks like a first start that was killed.
+        Syncs.ON.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
+        Files.deleteIfExists(root.resolve(FormatFile.COPY));
+        FormatFile.syncDirectory(root);
+        Files.deleteIfExists(root.resolve(FormatFile.FILE));
+        Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
+        FormatFile.syncDirectory(root.resolve(MemberFolder.NAME));
+        new LogDirectory(root, null).discard();
+        new EngineGenerations(root).discard();
+        Files.delete(root.resolve(MemberFolder.FIRST_START));
+        removeIfEmpty(root.resolve(MemberFolder.NAME));
+      } finally {
+        held.close();
+      }
+    } catch (IOException e) {
+      throw refuse(root, e);
+    }
+  }
+
+  /** Leaves a link, a mount point, and a directory with files of others. */
+  static void removeIfEmpty(Path directory) {
+    if (!Files.isSymbolicLink(directory) && !directory.toFile().delete()) {
+      LOG.debug("{} is not removed", directory);
+    }
+  }
+
   /** The directory itself, absolute. */
   public Path root() {
     return root;
@@ -181,6 +219,35 @@ public final class DataDirectory implements AutoCloseable {
   /** The file in which DNS keeps the owners of its labels. */
   public Path dnsLabels() {
     return root.resolve(MemberFolder.NAME).resolve("dns-labels");
+  }
+
+  /**
+   * Reads the ids of directories. A directory without an id, a new one or one of an older release,
+   * gets one now. If that cannot be stored, as on a full disk, the member runs without.
+   */
+  public DirectoryFile directories() throws IOException {
+    DirectoryFile stored = DirectoryFile.read(root);
+    if (stored != null && fresh && stored.ids().getServedCount() > 0) {
+      stored = null; // it has outlived the data that it stood for
+    }
+    if (stored != null && stored.ids().getOwn() != 0) {
+      return stored;
+    }
+    DirectoryIds known = stored == null ? DirectoryIds.getDefaultInstance() : stored.ids();
+    long own = DirectoryFile.random().ids().getOwn();
+    DirectoryFile created = new DirectoryFile(known.toBuilder().setOwn(own).build());
+    try {
+      store(created);
+      return created;
+    } catch (IOException e) {
+      LOG.warn("data-dir: {}: has no id until the next start: {}", root, reason(e));
+      return new DirectoryFile(known);
+    }
+  }
+
+  /** Replaces the ids of directories. One thread at a time; blocks. */
+  public void store(DirectoryFile directories) throws IOException {
+    directories.write(root, syncs);
   }
 
   /** Replaces a file of this directory atomically. Any thread; blocks. */

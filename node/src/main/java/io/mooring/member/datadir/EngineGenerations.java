@@ -196,6 +196,15 @@ public final class EngineGenerations implements EngineDirectories {
     }
   }
 
+  /** Deletes all generations, and the files that name them. */
+  void discard() throws IOException {
+    Files.deleteIfExists(member.resolve("INSTALL"));
+    Files.deleteIfExists(member.resolve("CURRENT"));
+    for (String name : names()) {
+      remove(member.resolve(name));
+    }
+  }
+
   private @Nullable Announced announced() throws IOException {
     Path file = member.resolve("INSTALL");
     if (!Files.exists(file)) {

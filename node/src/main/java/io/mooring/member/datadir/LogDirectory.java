@@ -103,6 +103,20 @@ public final class LogDirectory {
     return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
   }
 
+  /** Deletes the log, wherever it is. Files of others stay. */
+  void discard() throws IOException {
+    for (String name : names(entry)) {
+      if (SegmentLog.isFile(name) || SegmentLog.isTemporary(name)) {
+        Files.delete(entry.resolve(name));
+      }
+    }
+    if (Files.isSymbolicLink(entry)) {
+      Files.delete(entry);
+    } else {
+      DataDirectory.removeIfEmpty(entry);
+    }
+  }
+
   private String target() throws IOException {
     return Files.isSymbolicLink(entry) ? " (in " + Files.readSymbolicLink(entry) + ")" : "";
   }

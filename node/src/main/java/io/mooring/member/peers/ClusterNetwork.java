@@ -15,6 +15,7 @@ import io.mooring.machine.cluster.MemberTable;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.net.http.VersionPage;
 import io.mooring.net.tls.Tls;
+import io.mooring.peer.DirectoryGuard;
 import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerConfig;
 import io.mooring.peer.PeerEndpoint;
@@ -24,6 +25,7 @@ import io.mooring.peer.PeerMeter;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
+import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.core.Message;
@@ -75,6 +77,7 @@ public final class ClusterNetwork
       Supplier<View> applied,
       MemberNames names,
       ClusterCapacity capacity,
+      DirectoryGuard directories,
       Runnable removed) {}
 
   private final Self self;
@@ -88,6 +91,9 @@ public final class ClusterNetwork
 
   /** The member table that the links correspond to. Belongs to the apply thread once that runs. */
   private @Nullable MemberTable followed;
+
+  /** Whether the network knows that this member has served. Belongs to the same thread. */
+  private boolean served;
 
   private volatile @Nullable InternalListeners listeners;
 
@@ -110,6 +116,7 @@ public final class ClusterNetwork
                 new SecureRandom().nextLong() | 1,
                 config.urls().advertisePeer(),
                 self.tls()),
+            self.directories(),
             PeerConfig.of(MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs()),
             this,
             leaderRequests);
@@ -158,6 +165,10 @@ public final class ClusterNetwork
     if (table != followed && !table.voters().isEmpty()) {
       followed = table;
       network.update(new PeerAddresses(urls(table.list()), table.removed()));
+    }
+    if (!served && view.appliedIndex() > InitialEntries.FIRST_INDEX) {
+      served = true;
+      network.served();
     }
   }
 
@@ -225,6 +236,11 @@ public final class ClusterNetwork
   @Override
   public void removed() {
     self.removed().run();
+  }
+
+  @Override
+  public List<Long> voters() {
+    return self.applied().get().members().voters();
   }
 
   @Override

@@ -26,6 +26,9 @@ public final class InitialEntries {
   /** The term of the founding entry, in which no member leads. */
   public static final long FIRST_TERM = 1;
 
+  /** The index of the founding entry, and of the state that a backup was restored to. */
+  public static final long FIRST_INDEX = 1;
+
   private InitialEntries() {}
 
   /**

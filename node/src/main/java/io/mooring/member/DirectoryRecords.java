@@ -1,0 +1,86 @@
+package io.mooring.member;
+
+import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.eventloop.Loop;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link DirectoryFile} of a running member up to date. A write that fails, as on a full
+ * disk, does not stop the member, and is repeated. Any thread; never blocks.
+ */
+final class DirectoryRecords {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryRecords.class);
+
+  private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
+
+  private final DataDirectory directory;
+  private final Loop files;
+
+  /** Changed on the thread for files. */
+  private volatile DirectoryFile current;
+
+  // Confined to the thread for files.
+  private DirectoryFile written;
+  private boolean retryScheduled;
+
+  /**
+   * Reads the file, or creates it. Blocks.
+   *
+   * @param files a thread that may block
+   */
+  DirectoryRecords(DataDirectory directory, Loop files) throws IOException {
+    this.directory = directory;
+    this.files = files;
+    this.current = directory.directories();
+    this.written = current;
+  }
+
+  DirectoryIds ids() {
+    return current.ids();
+  }
+
+  void store(DirectoryIds ids) {
+    files.execute(
+        () -> {
+          current = new DirectoryFile(ids);
+          write();
+        });
+  }
+
+  /** Completes when all earlier changes are written, or have failed once. */
+  Future<Void> flush(Loop caller) {
+    Promise<Void> flushed = caller.promise();
+    files.execute(flushed::complete);
+    return flushed.future();
+  }
+
+  private void write() {
+    if (retryScheduled || current.equals(written)) {
+      return;
+    }
+    try {
+      directory.store(current);
+      written = current;
+    } catch (IOException e) {
+      LOG.warn(
+          "data-dir: {}: the ids of data directories are not stored yet: {}",
+          directory.root(),
+          e.getMessage());
+      retryScheduled = true;
+      files.timer(RETRY_NS, this::retry);
+    }
+  }
+
+  private void retry() {
+    retryScheduled = false;
+    write();
+  }
+}

@@ -1,0 +1,120 @@
+package io.mooring.member;
+
+import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.base.StartException;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.peer.DirectoryGuard;
+import io.mooring.raft.InitialEntries;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends a member that its cluster does not accept. A member with data keeps it. One that has never
+ * received any takes back its first start: its directory would only hold on to an id that is of no
+ * use, and defeat the next start with corrected settings. Any thread.
+ */
+final class Exclusion implements DirectoryGuard.Listener {
+
+  /** A member with data cannot go on in its cluster. The message says why, and what to do. */
+  static final class ExcludedException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    ExcludedException(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  private final MemberCore core;
+  private final Runnable reportRemoval;
+  private final AtomicBoolean ended = new AtomicBoolean();
+
+  /** Why the start was aborted; null unless it was, here. */
+  private volatile @Nullable String refusal;
+
+  /**
+   * Prepares the end of a member.
+   *
+   * @param reportRemoval tells the host that the cluster has removed a member with data
+   */
+  Exclusion(MemberCore core, Runnable reportRemoval) {
+    this.core = core;
+    this.reportRemoval = reportRemoval;
+  }
+
+  @Override
+  public void changed(DirectoryIds ids) {
+    core.storage().directories().store(ids);
+  }
+
+  @Override
+  public void dataLost(long witnessId) {
+    String reason =
+        ("initial-cluster: member %x has already been bootstrapped, with another data directory"
+                + " than %s, as member %s knows: restore that one; or remove the member, add"
+                + " it anew, and start it with initial-cluster-state existing")
+            .formatted(core.info().memberId(), core.config().dataDir(), core.names().of(witnessId));
+    if (hasReceivedNothing()) {
+      refuseStart(reason);
+    } else {
+      stop(reason);
+    }
+  }
+
+  @Override
+  public void otherHistory(List<Long> voterIds) {
+    String voters = voterIds.stream().map(core.names()::of).collect(Collectors.joining(", "));
+    stop(
+        ("the cluster of %s has another history than this member: one of the two was begun anew on"
+                + " empty data directories. %s is unchanged; see \"A lost disk\" in"
+                + " docs/cluster.md")
+            .formatted(voters, core.config().dataDir()));
+  }
+
+  /** Reports that the cluster has removed this member. */
+  void removed() {
+    if (hasReceivedNothing()) {
+      refuseStart(
+          ("initial-cluster-state: member %x has been permanently removed from the cluster; add it"
+                  + " anew (member add), and start it with initial-cluster-state existing")
+              .formatted(core.info().memberId()));
+    } else if (ended.compareAndSet(false, true)) {
+      reportRemoval.run();
+    }
+  }
+
+  /**
+   * Takes back a first start that was refused. Blocks.
+   *
+   * @throws StartException with the reason, if this class has aborted the start
+   */
+  void afterFailedStart() {
+    String reason = refusal;
+    if (reason != null) {
+      if (hasReceivedNothing()) { // entries may have arrived while the member stopped
+        DataDirectory.discardMember(core.storage().directory().root());
+      }
+      throw new StartException(reason);
+    }
+  }
+
+  private boolean hasReceivedNothing() {
+    return core.storage().wasBlank()
+        && core.raft().status().lastIndex() <= InitialEntries.FIRST_INDEX;
+  }
+
+  private void refuseStart(String reason) {
+    if (ended.compareAndSet(false, true)) {
+      refusal = reason;
+      core.abort();
+    }
+  }
+
+  private void stop(String reason) {
+    if (ended.compareAndSet(false, true)) {
+      core.fatal().fatal("peers", new ExcludedException(reason));
+    }
+  }
+}
