@@ -198,6 +198,9 @@
 
 # Security
 
+# a member's directory of mooring cert; sets the flags of TLS
+#certs-dir:
+
 # certificate of client URLs with https
 #cert-file:
 

@@ -1,6 +1,11 @@
 package io.mooring.cli;
 
+import io.mooring.cli.admin.AlarmCommand;
+import io.mooring.cli.admin.CompactCommand;
+import io.mooring.cli.admin.MemberCommand;
 import io.mooring.cli.auth.AuthCommand;
+import io.mooring.cli.auth.RoleCommand;
+import io.mooring.cli.auth.UserCommand;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.cli.cluster.ClusterCommand;
 import io.mooring.cli.cluster.DemoCommand;
@@ -13,6 +18,7 @@ import io.mooring.cli.inspect.HealthCommand;
 import io.mooring.cli.inspect.StatusCommand;
 import io.mooring.cli.keys.DelCommand;
 import io.mooring.cli.keys.GetCommand;
+import io.mooring.cli.keys.LeaseCommand;
 import io.mooring.cli.keys.PutCommand;
 import io.mooring.cli.keys.WatchCommand;
 import io.mooring.cli.registry.ControlCommand;
@@ -42,6 +48,7 @@ public final class Commands {
           PutCommand.class,
           DelCommand.class,
           WatchCommand.class,
+          LeaseCommand.class,
           ServicesCommand.class,
           RegisterCommand.class,
           DeregisterCommand.class,
@@ -50,10 +57,16 @@ public final class Commands {
           ControlCommand.Weight.class,
           StatusCommand.class,
           HealthCommand.class,
+          MemberCommand.class,
+          MemberCommand.MoveLeader.class,
+          AlarmCommand.class,
+          CompactCommand.class,
           DemoCommand.class,
           ClusterCommand.class,
           ConfigCommand.class,
           CertCommand.class,
+          UserCommand.class,
+          RoleCommand.class,
           AuthCommand.class,
           SnapshotCommand.class,
           ImportCommand.class,
@@ -88,7 +101,8 @@ public final class Commands {
    */
   static CommandLine model(String name) {
     for (Class<?> command : ALL) {
-      if (nameOf(command).equals(name)) {
+      List<String> aliases = List.of(command.getAnnotation(CommandLine.Command.class).aliases());
+      if (nameOf(command).equals(name) || aliases.contains(name)) {
         return Parser.model(new Commands(), List.of(command));
       }
     }

@@ -53,6 +53,6 @@ final class CompletionCommand implements Command {
         }
       }
     }
-    command.getSubcommands().values().forEach(CompletionCommand::complete);
+    command.getSubcommands().values().stream().distinct().forEach(CompletionCommand::complete);
   }
 }

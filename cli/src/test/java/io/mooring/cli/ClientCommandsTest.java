@@ -19,6 +19,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -143,11 +144,31 @@ class ClientCommandsTest {
         .singleElement()
         .asString()
         .matches("default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB");
-    assertThat(json("status").getString("role")).isEqualTo("leader");
+    JsonObject status = json("status");
+    assertThat(status.getString("role")).isEqualTo("leader");
+    assertThat(status.getString("release")).isNotEmpty().isNotEqualTo(status.getString("version"));
+    assertThat(terminal.output("status")).contains(" " + status.getString("release") + " ");
     String dead = "127.0.0.1:" + Tools.freePort();
     assertThat(terminal.run("status --endpoints " + dead + "," + endpoint)).isEqualTo(1);
     assertThat(terminal.out()).contains("no answer");
     assertThat(terminal.err()).contains(dead + ": connection refused");
+  }
+
+  @Test
+  void aLeaseIsGrantedRenewedAndRevokedWithItsKeys() {
+    String id = json("lease grant 1h").getString("id");
+    terminal.output("put leased\u001b v --lease", id);
+    assertThat(terminal.output("lease list").lines()).contains(id);
+    assertThat(terminal.output("lease keep-alive --once", id)).contains("TTL(3600s)");
+    assertThat(terminal.output("lease timetolive --keys", id))
+        .contains("remaining(3")
+        .endsWith("\n\"leased\\x1b\"\n");
+
+    terminal.output("lease revoke", id);
+    assertThat(terminal.run("get leased\u001b")).isEqualTo(3);
+    for (String command : List.of("revoke", "timetolive", "keep-alive")) {
+      assertThat(terminal.run("lease " + command, id)).as(command).isEqualTo(3);
+    }
   }
 
   @Test

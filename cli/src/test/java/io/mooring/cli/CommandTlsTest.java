@@ -21,6 +21,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands against a member with TLS, with right and wrong options. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -114,6 +115,35 @@ class CommandTlsTest {
     String url = host + ":" + secure.clientPort();
     assertThatThrownBy(() -> health(url, options)).hasMessageContaining(cause);
     assertThatThrownBy(() -> save(url, options)).hasMessageContaining(cause);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theDirectoriesOfMooringCertReplaceAllOtherFlags(boolean clientAuth, @TempDir Path temp) {
+    Path certs = temp.resolve("certs");
+    Terminal terminal = new Terminal();
+    terminal.output("cert member a=*.mooring-members --dir", certs.toString());
+    terminal.output("cert client ann --dir", certs.toString());
+    List<String> flags =
+        new ArrayList<>(
+            List.of("--listen-client-urls=https://127.0.0.1:0", "--certs-dir=" + certs + "/a"));
+    if (!clientAuth) {
+      flags.add("--client-cert-auth=false");
+    }
+    try (TestNode node =
+        TestNode.start(temp.resolve("data"), "memory", flags.toArray(String[]::new))) {
+      String put = "put k v --endpoints 127.0.0.1:" + node.clientPort();
+      terminal.environment(Map.of("ETCDCTL_CERTS_DIR", certs + "/clients/ann")).output(put);
+
+      // As a browser does, this has the CA and no certificate.
+      String page = "health https://127.0.0.1:" + node.clientPort() + "/console/ --certs-dir";
+      if (clientAuth) {
+        assertThatThrownBy(() -> terminal.run(page, certs + "/a"))
+            .hasMessageContaining("requires a client certificate");
+      } else {
+        assertThat(terminal.output(page, certs + "/a")).containsIgnoringCase("<html");
+      }
+    }
   }
 
   @Test

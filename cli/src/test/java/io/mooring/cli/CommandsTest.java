@@ -71,6 +71,17 @@ class CommandsTest {
           put a b --lease xyz           | 1 | hexadecimal
           put a \ufffd                  | 1 | VALUE is not text
           del  --prefix                 | 1 | the prefix is empty
+          member add a                  | 2 | member add needs --peer-urls
+          member add a --peer-urls h:1  | 1 | must be URLs such as
+          member add a=b --peer-urls x  | 1 | must be a word without
+          role grant-permission r all k | 1 | must be read, write or readwrite
+          role grant-permission r read  --prefix | 1 | the prefix is empty
+          user add ann                  | 1 | the password is empty
+          compaction                    | 2 | compact needs REVISION
+          compact 0                     | 1 | must be a number from 1
+          lease revoke xyz              | 1 | hexadecimal
+          status --certs-dir nowhere    | 1 | has no readable client-ca.crt
+          cert member a=b.*.c           | 1 | must be a host name
           completion fish               | 1 | must be bash or zsh
           """)
   void aUsageErrorNamesItsCause(String line, int exitCode, String message) {

@@ -11,6 +11,7 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,24 @@ public final class Terminal {
           @Override
           public boolean writesTerminal() {
             return true;
+          }
+        };
+    return this;
+  }
+
+  /** Lets a person answer the questions for passwords, in this order. */
+  public Terminal typing(String... passwords) {
+    Iterator<String> answers = List.of(passwords).iterator();
+    host =
+        new Invocation.Host() {
+          @Override
+          public boolean readsTerminal() {
+            return true;
+          }
+
+          @Override
+          public Optional<String> askPassword(String prompt) {
+            return Optional.of(answers.next());
           }
         };
     return this;

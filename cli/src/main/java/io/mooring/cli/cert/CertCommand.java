@@ -85,7 +85,7 @@ public final class CertCommand {
     @Parameters(
         arity = "1..*",
         paramLabel = "NAME=HOST[,HOST...]",
-        description = "a member, and the names or IP addresses by which others reach it")
+        description = "a member, and the names, *.DOMAIN or IP addresses by which others reach it")
     private List<String> members = new ArrayList<>();
 
     @Override
@@ -155,8 +155,9 @@ public final class CertCommand {
   private static List<String> hosts(String text) {
     List<String> hosts = List.of(text.split(",", -1));
     for (String host : hosts) {
-      if (!host.matches("[\\w.-]+|[0-9a-fA-F:.]+")) {
-        throw UsageException.invalid("cert", host, "must be a host name or an IP address");
+      if (!host.matches("(\\*\\.)?[\\w.-]+|[0-9a-fA-F:.]+")) {
+        throw UsageException.invalid(
+            "cert", host, "must be a host name, *.DOMAIN or an IP address");
       }
     }
     return hosts;

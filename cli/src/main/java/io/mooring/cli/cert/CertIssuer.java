@@ -5,6 +5,7 @@ import static io.mooring.cli.cert.CertDirectory.PEER_CA;
 
 import io.mooring.base.OwnerOnly;
 import io.mooring.base.StartException;
+import io.mooring.cli.command.Hints;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.CertifiedKey;
@@ -73,24 +74,16 @@ final class CertIssuer {
       writeAuthority(peers, target, PEER_CA);
     }
     print(made, "member");
-    out.println(
-        "Start each member with https in all its URLs, and with the files of its directory:");
-    for (Path target : made) {
-      out.println();
-      out.print(memberFlags(target));
-    }
+    out.println("Start each member with https in all its URLs, and with its directory:");
     out.println();
-    out.println("Clients need certificates, too: mooring cert client NAME");
+    made.forEach(target -> out.println("  " + option(target)));
+    out.println();
+    out.println("Clients then need certificates, too: mooring cert client NAME");
+    out.println("For passwords and browsers instead, add --client-cert-auth=false");
   }
 
-  private static String memberFlags(Path target) {
-    return """
-      --cert-file %1$s/server.crt --key-file %1$s/server.key \\
-      --trusted-ca-file %1$s/client-ca.crt --client-cert-auth \\
-      --peer-cert-file %1$s/peer.crt --peer-key-file %1$s/peer.key \\
-      --peer-trusted-ca-file %1$s/peer-ca.crt --peer-client-cert-auth
-    """
-        .formatted(target);
+  private static String option(Path target) {
+    return "--certs-dir " + Hints.quote(target.toString());
   }
 
   /** No existing member would accept a client of a new CA, so that must be asked for. */
@@ -107,15 +100,9 @@ final class CertIssuer {
       writeAuthority(clients, target, CLIENT_CA);
     }
     print(made, "client");
-    out.println("Use them with https in the endpoints:");
-    for (Path target : made) {
-      out.println();
-      out.print(
-          """
-            etcdctl --cacert %1$s/client-ca.crt --cert %1$s/client.crt --key %1$s/client.key
-          """
-              .formatted(target));
-    }
+    out.println("Every command takes such a directory, also from ETCDCTL_CERTS_DIR:");
+    out.println();
+    made.forEach(target -> out.println("  mooring status " + option(target)));
   }
 
   private void print(List<Path> made, String kind) {

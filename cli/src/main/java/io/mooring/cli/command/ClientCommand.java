@@ -1,8 +1,13 @@
 package io.mooring.cli.command;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.base.StartException;
 import io.mooring.client.MooringException;
+import io.mooring.client.internal.StatusException;
 import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -39,6 +44,21 @@ public abstract class ClientCommand implements Command {
    */
   protected abstract int run(RemoteCluster cluster, Invocation invocation);
 
+  /**
+   * Words one of etcd's errors for the user of this command, with what to do about it.
+   *
+   * @param cluster for further calls, such as for the names that exist
+   * @return null to keep the server's own text
+   */
+  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+    return null;
+  }
+
+  /** Prints a result as a sentence, or as an object. */
+  protected final void print(Invocation invocation, String sentence, JsonObject object) {
+    invocation.out().println(json() ? SafeText.json(object) : sentence);
+  }
+
   /** Whether the output is JSON. */
   protected final boolean json() {
     return format.equals("json");
@@ -56,11 +76,24 @@ public abstract class ClientCommand implements Command {
         return run(cluster, invocation);
       } catch (MooringException e) {
         if (e.reason() != MooringException.Reason.OUTCOME_UNKNOWN) {
-          throw cluster.explain(e);
+          throw failure(e, cluster);
         }
         invocation.err().println("mooring: " + SafeText.message(String.valueOf(e.getMessage())));
         return OUTCOME_UNKNOWN;
       }
     }
+  }
+
+  private StartException failure(MooringException cause, RemoteCluster cluster) {
+    for (EtcdError error : EtcdError.values()) {
+      String text = StatusException.is(cause, error) ? explain(error, cluster) : null;
+      if (text != null) {
+        return new StartException(text);
+      }
+    }
+    StartException failure = cluster.explain(cause);
+    return StatusException.is(cause, EtcdError.USER_EMPTY)
+        ? new StartException(failure.getMessage() + "; authentication is on, so give --user")
+        : failure;
   }
 }

@@ -1,5 +1,6 @@
 package io.mooring.cli.command;
 
+import io.mooring.config.ConfigException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.time.Duration;
 import java.util.Map;
@@ -25,8 +26,8 @@ public final class ConnectionOptions extends TlsOptions {
   @Option(
       names = "--user",
       order = 101,
-      paramLabel = "NAME:PASSWORD",
-      description = "logs in as this user")
+      paramLabel = "NAME[:PASSWORD]",
+      description = "logs in as this user; a terminal asks for a missing password")
   private @Nullable String user;
 
   @Option(
@@ -36,16 +37,39 @@ public final class ConnectionOptions extends TlsOptions {
       description = "if --user has only the name")
   private @Nullable String password;
 
+  /** Asked for once, even if a command opens several connections. */
+  private @Nullable String typedPassword;
+
   /**
    * Returns the cluster for a command that runs no member, and so has no use for a log.
    *
    * @param timeout for each call
    */
   public RemoteCluster open(Invocation invocation, Duration timeout) {
+    return new RemoteCluster(completeValues(invocation), timeout);
+  }
+
+  private Map<String, String> completeValues(Invocation invocation) {
     invocation.host().silenceLog();
     Map<String, String> values = values(invocation.environment());
     values.computeIfAbsent("endpoints", name -> invocation.host().defaultEndpoints().orElse(null));
-    return new RemoteCluster(values, timeout);
+    String name = values.getOrDefault("user", "");
+    if (!name.isEmpty() && !name.contains(":") && !values.containsKey("password")) {
+      values.put("password", askPassword(invocation, name));
+    }
+    return values;
+  }
+
+  private String askPassword(Invocation invocation, String name) {
+    if (typedPassword == null) {
+      String rule = "must be name:password, or ETCDCTL_PASSWORD or --password must be set";
+      typedPassword =
+          invocation
+              .host()
+              .askPassword("Password of " + SafeText.of(name) + ": ")
+              .orElseThrow(() -> ConfigException.rule("user", name, rule));
+    }
+    return typedPassword;
   }
 
   /** Returns the cluster with a timeout that suits a job, which a busy cluster should not fail. */

@@ -39,6 +39,11 @@ public record Invocation(
       return false;
     }
 
+    /** Asks a person for a password without showing it; empty if there is no terminal for that. */
+    default Optional<String> askPassword(String prompt) {
+      return Optional.empty();
+    }
+
     /** Whether the standard output is a terminal. */
     default boolean writesTerminal() {
       return false;

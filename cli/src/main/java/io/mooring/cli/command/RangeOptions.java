@@ -3,6 +3,7 @@ package io.mooring.cli.command;
 import io.mooring.client.Bytes;
 import io.mooring.client.KeyRange;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -19,34 +20,50 @@ public final class RangeOptions {
       description = "the key before which the range ends")
   private @Nullable String end;
 
-  @Option(names = "--prefix", order = 1, description = "all keys that begin with KEY")
-  private boolean prefix;
-
-  @Option(names = "--from-key", order = 2, description = "all keys from KEY on")
-  private boolean fromKey;
+  @Mixin private Flags flags = new Flags();
 
   /** Returns the keys, or throws a {@link UsageException}. */
   public KeyRange range() {
-    if ((end == null ? 0 : 1) + (prefix ? 1 : 0) + (fromKey ? 1 : 0) > 1) {
-      throw UsageException.syntax("give only one of RANGE_END, --prefix and --from-key");
-    }
-    Bytes first = Values.bytes("KEY", key);
-    try {
-      if (fromKey || isEmptyPrefix()) {
-        return KeyRange.from(first);
-      }
-      if (end != null && !end.isEmpty()) {
-        Bytes start = key.isEmpty() ? KeyRange.all().start() : first;
-        return KeyRange.between(start, Values.bytes("RANGE_END", end));
-      }
-      return prefix ? KeyRange.prefix(first) : KeyRange.key(first);
-    } catch (IllegalArgumentException e) {
-      throw UsageException.invalid(String.valueOf(e.getMessage()));
-    }
+    return flags.range(key, end);
   }
 
   /** Whether the prefix is empty, and so stands for all keys. */
   public boolean isEmptyPrefix() {
-    return prefix && key.isEmpty();
+    return flags.isEmptyPrefix(key);
+  }
+
+  /** The options alone, for a command that has other arguments before the key. A mixin. */
+  public static final class Flags {
+
+    @Option(names = "--prefix", order = 1, description = "all keys that begin with KEY")
+    private boolean prefix;
+
+    @Option(names = "--from-key", order = 2, description = "all keys from KEY on")
+    private boolean fromKey;
+
+    /** Returns the keys, or throws a {@link UsageException}. */
+    public KeyRange range(String key, @Nullable String end) {
+      if ((end == null ? 0 : 1) + (prefix ? 1 : 0) + (fromKey ? 1 : 0) > 1) {
+        throw UsageException.syntax("give only one of RANGE_END, --prefix and --from-key");
+      }
+      Bytes first = Values.bytes("KEY", key);
+      try {
+        if (fromKey || isEmptyPrefix(key)) {
+          return KeyRange.from(first);
+        }
+        if (end != null && !end.isEmpty()) {
+          Bytes start = key.isEmpty() ? KeyRange.all().start() : first;
+          return KeyRange.between(start, Values.bytes("RANGE_END", end));
+        }
+        return prefix ? KeyRange.prefix(first) : KeyRange.key(first);
+      } catch (IllegalArgumentException e) {
+        throw UsageException.invalid(String.valueOf(e.getMessage()));
+      }
+    }
+
+    /** Whether the prefix is empty, and so stands for all keys. */
+    public boolean isEmptyPrefix(String key) {
+      return prefix && key.isEmpty();
+    }
   }
 }

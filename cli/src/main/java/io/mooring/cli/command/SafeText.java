@@ -1,11 +1,13 @@
 package io.mooring.cli.command;
 
+import io.mooring.client.Bytes;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.HexFormat;
 
 /**
@@ -73,6 +75,13 @@ public final class SafeText {
       }
     }
     return out.toString();
+  }
+
+  /** Adds bytes as text, or under another name as Base64 if they are not UTF-8. */
+  public static JsonObject put(JsonObject object, String name, Bytes bytes) {
+    return bytes.isText()
+        ? object.put(name, bytes.toString())
+        : object.put(name + "_base64", Base64.getEncoder().encodeToString(bytes.toArray()));
   }
 
   /** Appends a text as it stands between quotes, and returns whether all of it is printable. */

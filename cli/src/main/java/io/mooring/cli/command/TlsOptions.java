@@ -1,6 +1,8 @@
 package io.mooring.cli.command;
 
 import io.mooring.net.tls.ClientTls;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -9,6 +11,15 @@ import picocli.CommandLine.Option;
 
 /** The options of etcdctl for TLS, each with its environment variable. A mixin of picocli. */
 public class TlsOptions {
+
+  private static final String DIRECTORY_VARIABLE = "ETCDCTL_CERTS_DIR";
+
+  @Option(
+      names = "--certs-dir",
+      order = 109,
+      paramLabel = "DIRECTORY",
+      description = "of mooring cert, such as certs/clients/ann, in place of the next three")
+  private @Nullable String directory;
 
   @Option(
       names = "--cacert",
@@ -36,13 +47,34 @@ public class TlsOptions {
   /** Returns the values by the names of the options. A flag wins over its variable. */
   public Map<String, String> values(Map<String, String> environment) {
     Map<String, String> values = new HashMap<>();
-    put(values, "cacert", cacert, environment);
-    put(values, "cert", cert, environment);
-    put(values, "key", key, environment);
+    // The flag --certs-dir also wins over the variables of the single files.
+    Map<String, String> variables = directory == null ? environment : Map.of();
+    putDirectory(
+        values, directory == null ? variables.getOrDefault(DIRECTORY_VARIABLE, "") : directory);
+    put(values, "cacert", cacert, variables);
+    put(values, "cert", cert, variables);
+    put(values, "key", key, variables);
     put(values, ClientTls.SKIP_VERIFY, skipVerify, environment);
     values.computeIfPresent(
         ClientTls.SKIP_VERIFY, (name, text) -> String.valueOf(Values.isOn(name, text)));
     return values;
+  }
+
+  /** A directory without a client's certificate, such as a member's, only supplies the CA. */
+  private static void putDirectory(Map<String, String> values, String directory) {
+    if (directory.isEmpty()) {
+      return;
+    }
+    Path ca = Path.of(directory, "client-ca.crt");
+    if (!Files.isReadable(ca)) {
+      throw UsageException.invalid(
+          "certs-dir", directory, "has no readable client-ca.crt, as certs/clients/NAME has");
+    }
+    values.put("cacert", ca.toString());
+    if (Files.exists(ca.resolveSibling("client.crt"))) {
+      values.put("cert", ca.resolveSibling("client.crt").toString());
+      values.put("key", ca.resolveSibling("client.key").toString());
+    }
   }
 
   static void put(

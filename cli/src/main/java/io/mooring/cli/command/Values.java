@@ -34,6 +34,21 @@ public final class Values {
     return Duration.ofNanos(nanos);
   }
 
+  /** Refuses the name of a new user or role that is empty, or that the JVM could not decode. */
+  public static void checkName(String name, String text) {
+    if (text.isEmpty() || text.contains("\ufffd")) {
+      throw UsageException.invalid(name + " is empty, or not text in the charset of this locale");
+    }
+  }
+
+  /** Reads the id of a lease. */
+  public static long leaseId(String text) {
+    if (!text.matches("\\p{XDigit}{1,16}")) {
+      throw UsageException.invalid("lease", text, "must be up to 16 hexadecimal digits");
+    }
+    return Long.parseUnsignedLong(text, 16);
+  }
+
   /** Reads the name of a namespace. */
   public static Namespace namespace(String text) {
     if (!Namespace.isName(text)) {

@@ -2,6 +2,7 @@ package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
@@ -11,6 +12,8 @@ import io.mooring.client.MemberStatus;
 import io.mooring.client.MooringException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,12 +26,14 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "status",
     description = {
-      "Prints the role, revision and size of each member of a cluster.",
+      "Prints the role, release, revision and size of each member of a cluster.",
       "",
       "It asks the endpoints, and the other members at their client URLs. The exit code is 1 if one"
           + " does not answer, knows no leader or has an alarm."
     })
 public final class StatusCommand extends ClientCommand {
+
+  private static final int VERSION_TIMEOUT_MS = 3_000;
 
   /** The answer of a member, or why there is none. */
   private record Answer(
@@ -64,10 +69,12 @@ public final class StatusCommand extends ClientCommand {
     for (Answer answer : answers) {
       List<String> errors = errors(answer, cluster);
       problems.addAll(errors);
+      String release = release(answer, cluster);
       if (json()) {
-        invocation.out().println(SafeText.json(object(answer, members).put("errors", errors)));
+        JsonObject object = object(answer, members).put("release", release).put("errors", errors);
+        invocation.out().println(SafeText.json(object));
       } else {
-        table.add(row(answer, members));
+        table.add(row(answer, members, release));
       }
     }
     if (!json() && answers.stream().anyMatch(answer -> answer.status != null)) {
@@ -101,6 +108,27 @@ public final class StatusCommand extends ClientCommand {
     return answers;
   }
 
+  /**
+   * Returns the release of a member; empty if it cannot be known. The status has only the version
+   * of etcd's API, which stays the same from one release of Mooring to the next.
+   */
+  private static String release(Answer answer, RemoteCluster cluster) {
+    if (answer.status == null || !answer.url.startsWith("http")) {
+      return "";
+    }
+    try {
+      HttpURLConnection request =
+          MemberHttp.open(cluster, answer.url + "/version", VERSION_TIMEOUT_MS);
+      JsonObject page = MemberHttp.send(request, null).body();
+      if (page.getValue("mooring") instanceof String release) {
+        return release;
+      }
+      return page.getValue("etcdserver") instanceof String release ? "etcd-" + release : "";
+    } catch (IOException e) {
+      return ""; // with --listen-client-http-urls, this URL serves gRPC alone
+    }
+  }
+
   private static String name(Answer answer, List<Member> members) {
     return members.stream().filter(answer::isOf).map(Member::name).findFirst().orElse("");
   }
@@ -120,7 +148,7 @@ public final class StatusCommand extends ClientCommand {
         .toList();
   }
 
-  private static List<String> row(Answer answer, List<Member> members) {
+  private static List<String> row(Answer answer, List<Member> members, String release) {
     MemberStatus status = answer.status;
     if (status == null) {
       return List.of(name(answer, members), answer.url, "", "no answer");
@@ -130,7 +158,7 @@ public final class StatusCommand extends ClientCommand {
         answer.url,
         Long.toHexString(status.memberId()),
         MemberText.role(status),
-        status.version(),
+        release,
         Long.toString(status.raftTerm()),
         Long.toString(status.revision()),
         MemberText.size(status));

@@ -5,7 +5,6 @@ import io.mooring.client.Bytes;
 import io.mooring.client.KeyValue;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintStream;
-import java.util.Base64;
 
 /** The forms in which the commands print a key. */
 final class KeyPrinter {
@@ -25,17 +24,11 @@ final class KeyPrinter {
 
   /** Returns the object for a key. A lease is hexadecimal text, since jq would round the number. */
   static JsonObject json(KeyValue found) {
-    JsonObject object = put(put(new JsonObject(), "key", found.key()), "value", found.value());
+    JsonObject object =
+        SafeText.put(SafeText.put(new JsonObject(), "key", found.key()), "value", found.value());
     object.put("create_revision", found.createRevision());
     object.put("mod_revision", found.modRevision());
     object.put("version", found.version());
     return found.lease() == 0 ? object : object.put("lease", Long.toHexString(found.lease()));
-  }
-
-  /** Adds bytes as text, or under another name as Base64 if they are not UTF-8. */
-  static JsonObject put(JsonObject object, String name, Bytes bytes) {
-    return bytes.isText()
-        ? object.put(name, bytes.toString())
-        : object.put(name + "_base64", Base64.getEncoder().encodeToString(bytes.toArray()));
   }
 }

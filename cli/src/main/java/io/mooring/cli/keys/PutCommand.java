@@ -103,10 +103,7 @@ public final class PutCommand extends ClientCommand {
     if (ttl != null) {
       return cluster.await(cluster.client().leases().grant(Values.duration("ttl", ttl))).id();
     }
-    if (lease != null && !lease.matches("\\p{XDigit}{1,16}")) {
-      throw UsageException.invalid("lease", lease, "must be up to 16 hexadecimal digits");
-    }
-    return lease == null ? 0 : Long.parseUnsignedLong(lease, 16);
+    return lease == null ? 0 : Values.leaseId(lease);
   }
 
   private void print(PutResult result, long leaseId, PrintStream out) {

@@ -112,7 +112,7 @@ public final class WatchCommand extends ClientCommand {
         if (event.type() == WatchEvent.Type.PUT) {
           object.mergeIn(KeyPrinter.json(event.keyValue()));
         } else {
-          KeyPrinter.put(object, "key", event.key()).put("mod_revision", event.revision());
+          SafeText.put(object, "key", event.key()).put("mod_revision", event.revision());
         }
         event.previous().ifPresent(old -> object.put("previous", KeyPrinter.json(old)));
         out.println(SafeText.json(object));

@@ -3,6 +3,7 @@ package io.mooring.cli.process;
 import io.mooring.cli.command.Invocation;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
+import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,16 @@ public final class CommandProcess implements Invocation.Host {
   @Override
   public boolean writesTerminal() {
     return isTerminal(1);
+  }
+
+  @Override
+  @SuppressWarnings("SystemConsoleNull") // where it is never null, readsTerminal decides
+  public Optional<String> askPassword(String prompt) {
+    Console console = System.console();
+    if (console == null || !readsTerminal()) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(console.readPassword("%s", prompt)).map(String::new);
   }
 
   /** The JDK only tells whether both streams are terminals. */

@@ -5,41 +5,31 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Namespace;
+import io.mooring.cli.command.MemberHttp;
+import io.mooring.cli.command.MemberHttp.Answer;
 import io.mooring.cli.command.SafeText;
 import io.mooring.client.internal.Endpoint;
 import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
-import io.mooring.net.tls.ClientTls;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URL;
 import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the JSON API of a member's catalogue, for what etcd's API cannot do. */
 final class CatalogueHttp {
-
-  private static final int MAX_BYTES = 64 << 20;
-  private static final int CONNECT_TIMEOUT_MS = 3_000;
 
   /** For what a member knows by itself. */
   private static final int LOCAL_TIMEOUT_MS = 3_000;
 
   /** For what needs a leader. A member answers within 15 s, if only with an error. */
   private static final int QUORUM_TIMEOUT_MS = 20_000;
-
-  private record Answer(int status, JsonObject body) {}
 
   private CatalogueHttp() {}
 
@@ -52,10 +42,10 @@ final class CatalogueHttp {
   static Optional<List<String>> prefixes(RemoteCluster cluster) {
     try {
       Answer answer = call(cluster, "prefixes", null, LOCAL_TIMEOUT_MS);
-      if (answer.body.getValue("prefixes") instanceof JsonArray entries) {
+      if (answer.body().getValue("prefixes") instanceof JsonArray entries) {
         return Optional.of(entries.stream().map(String::valueOf).toList());
       }
-      return answer.status == HttpURLConnection.HTTP_NOT_FOUND
+      return answer.status() == HttpURLConnection.HTTP_NOT_FOUND
           ? Optional.of(List.of())
           : Optional.empty();
     } catch (IOException e) {
@@ -103,10 +93,10 @@ final class CatalogueHttp {
     String subject = body == null ? "" : route + ": ";
     try {
       Answer answer = call(cluster, route + query, body, QUORUM_TIMEOUT_MS);
-      if (answer.status != HttpURLConnection.HTTP_OK) {
+      if (answer.status() != HttpURLConnection.HTTP_OK) {
         throw new StartException(subject + SafeText.message(reason(answer)));
       }
-      return answer.body;
+      return answer.body();
     } catch (IOException e) {
       String endpoints = String.join(", ", cluster.endpoints());
       throw new StartException(
@@ -115,11 +105,11 @@ final class CatalogueHttp {
   }
 
   private static String reason(Answer refusal) {
-    if (refusal.status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+    if (refusal.status() == HttpURLConnection.HTTP_UNAUTHORIZED) {
       return "this needs --user and a password; a certificate is no user of the catalogue's API";
     }
-    if (refusal.body.getValue("message") instanceof String text
-        && (refusal.status != HttpURLConnection.HTTP_NOT_FOUND || text.startsWith("mooring: "))) {
+    if (refusal.body().getValue("message") instanceof String text
+        && (refusal.status() != HttpURLConnection.HTTP_NOT_FOUND || text.startsWith("mooring: "))) {
       return text.replaceFirst("^(mooring|etcdserver): ", "");
     }
     return "the server is etcd, an older Mooring, or has no catalogue";
@@ -133,56 +123,20 @@ final class CatalogueHttp {
       try {
         if (Endpoint.parse(url, false).socketPath() == null) {
           String address = url + "/catalogue/v1/" + route;
-          Answer answer = send(open(cluster, address, timeoutMs), body);
+          Answer answer = MemberHttp.send(MemberHttp.open(cluster, address, timeoutMs), body);
           AuthenticateRequest login = cluster.login();
-          if (answer.status != HttpURLConnection.HTTP_UNAUTHORIZED || login == null) {
+          if (answer.status() != HttpURLConnection.HTTP_UNAUTHORIZED || login == null) {
             return answer;
           }
-          HttpURLConnection again = open(cluster, address, timeoutMs);
+          HttpURLConnection again = MemberHttp.open(cluster, address, timeoutMs);
           again.setRequestProperty(
               "Authorization", cluster.call(Rpc.AUTHENTICATE, login).getToken());
-          return send(again, body);
+          return MemberHttp.send(again, body);
         }
       } catch (IOException e) {
         failure = e;
       }
     }
     throw failure;
-  }
-
-  private static Answer send(HttpURLConnection request, @Nullable JsonObject body)
-      throws IOException {
-    if (body != null) {
-      request.setDoOutput(true);
-      request.setRequestProperty("Content-Type", "application/json");
-      request.getOutputStream().write(body.toBuffer().getBytes());
-    }
-    int status = request.getResponseCode();
-    try (InputStream in =
-        status < HttpURLConnection.HTTP_BAD_REQUEST
-            ? request.getInputStream()
-            : request.getErrorStream()) {
-      return new Answer(
-          status,
-          in == null ? new JsonObject() : new JsonObject(Buffer.buffer(in.readNBytes(MAX_BYTES))));
-    } catch (DecodeException e) {
-      return new Answer(status, new JsonObject());
-    }
-  }
-
-  private static HttpURLConnection open(RemoteCluster cluster, String url, int timeoutMs)
-      throws IOException {
-    HttpURLConnection request = (HttpURLConnection) new URL(url).openConnection(Proxy.NO_PROXY);
-    request.setInstanceFollowRedirects(false);
-    request.setConnectTimeout(CONNECT_TIMEOUT_MS);
-    request.setReadTimeout(timeoutMs);
-    ClientTls tls = cluster.tls();
-    if (tls != null && request instanceof HttpsURLConnection secure) {
-      secure.setSSLSocketFactory(tls.sockets());
-      if (!tls.verifies()) {
-        secure.setHostnameVerifier((host, session) -> !tls.verifies());
-      }
-    }
-    return request;
   }
 }

@@ -46,6 +46,13 @@ class CertCommandTest {
   }
 
   @Test
+  void aWildcardStandsForAllMembers() throws Exception {
+    cert("certs", "member", "all=*.mooring-members");
+    assertThat(List.copyOf(read("certs/all/peer.crt").getSubjectAlternativeNames()))
+        .isEqualTo(List.of(List.of(2, "*.mooring-members")));
+  }
+
+  @Test
   void theCasMayBeKeptElsewhereAndAreNeverMadeTwice() throws Exception {
     cert("certs", "member", "a=10.0.0.1");
     Path safe = Files.move(temp.resolve("certs/authority"), temp.resolve("safe"));

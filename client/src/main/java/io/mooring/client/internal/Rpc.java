@@ -222,6 +222,10 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
   /** A range with {@code serializable} set. */
   public static final Rpc<RangeRequest, RangeResponse> SERIALIZABLE_RANGE = RANGE.as(Kind.LOCAL);
 
+  /** A list of members that is not linearizable, and so needs no leader. */
+  public static final Rpc<MemberListRequest, MemberListResponse> SERIALIZABLE_MEMBER_LIST =
+      MEMBER_LIST.as(Kind.LOCAL);
+
   /** An alarm request with the action GET. */
   public static final Rpc<AlarmRequest, AlarmResponse> ALARM_LIST = ALARM.as(Kind.READ);
 

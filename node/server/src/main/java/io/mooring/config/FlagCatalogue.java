@@ -309,6 +309,8 @@ public final class FlagCatalogue {
 
   private void security() {
     group = Group.SECURITY;
+    honoured(
+        "certs-dir", Kind.FILE, "", "a member's directory of mooring cert; sets the flags of TLS");
     honoured("cert-file", Kind.FILE, "", "certificate of client URLs with https");
     honoured("key-file", Kind.FILE, "", "its private key");
     honoured(

@@ -53,6 +53,7 @@ public final class Settings {
       ConfigFile.read(file, settings.notes::add, settings::warn)
           .forEach((name, value) -> settings.put(name, value, Source.FILE, file.toString()));
     }
+    settings.addCertsDirectory();
     settings.checkTreatment();
     return settings;
   }
@@ -119,6 +120,18 @@ public final class Settings {
         notes.add("unknown environment variable " + variable + " is ignored");
       }
     }
+  }
+
+  private void addCertsDirectory() {
+    Setting directory = get("certs-dir");
+    String origin = "certs-dir of " + directory.origin();
+    TlsSettings.impliedBy(directory, get("client-cert-auth"))
+        .forEach(
+            (name, value) -> {
+              if (!isSet(name)) {
+                put(name, value, directory.source(), origin);
+              }
+            });
   }
 
   private void put(String name, String value, Source source, String origin) {

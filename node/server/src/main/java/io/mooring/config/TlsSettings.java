@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -95,6 +96,29 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
     dialects.forEach(one -> clients.checkUrls(one.flag(), List.of(one.listen()), tls.clients));
     peers.checkUrls("listen-peer-urls", urls.listenPeer(), tls.peers);
     return tls;
+  }
+
+  /**
+   * Returns the flags that {@code certs-dir} stands for. A trusted CA alone would demand
+   * certificates of clients, so that is left out if {@code client-cert-auth} is turned off.
+   */
+  static Map<String, String> impliedBy(Setting certsDir, Setting clientAuth) {
+    Map<String, String> flags = new LinkedHashMap<>();
+    Path directory = certsDir.path(certsDir.value());
+    if (directory == null) {
+      return flags;
+    }
+    flags.put("cert-file", directory.resolve("server.crt").toString());
+    flags.put("key-file", directory.resolve("server.key").toString());
+    if (clientAuth.source() == Setting.Source.DEFAULT || clientAuth.isTrue()) {
+      flags.put("trusted-ca-file", directory.resolve("client-ca.crt").toString());
+      flags.put("client-cert-auth", "true");
+    }
+    flags.put("peer-cert-file", directory.resolve("peer.crt").toString());
+    flags.put("peer-key-file", directory.resolve("peer.key").toString());
+    flags.put("peer-trusted-ca-file", directory.resolve("peer-ca.crt").toString());
+    flags.put("peer-client-cert-auth", "true");
+    return flags;
   }
 
   /** Like etcd, a member does not open files that no URL needs: templates name them regardless. */

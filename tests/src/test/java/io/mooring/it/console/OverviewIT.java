@@ -79,7 +79,7 @@ class OverviewIT {
       String id = Long.toUnsignedString(cluster.servers().memberId(follower));
       JsonObject alarm = JsonObject.of("action", "ACTIVATE", "memberID", id, "alarm", "CORRUPT");
       cluster.rpc("maintenance/alarm", alarm);
-      browser.awaitText("main", "Refusing writes", "Alarm CORRUPT", "etcdctl alarm disarm");
+      browser.awaitText("main", "Refusing writes", "Alarm CORRUPT", "mooring alarm disarm");
       cluster.rpc("maintenance/alarm", alarm.put("action", "DEACTIVATE"));
       browser.awaitText(".verdict", "Healthy");
 
@@ -89,7 +89,7 @@ class OverviewIT {
       cluster.kill(next);
       browser.awaitText(".verdict", "Needs attention", "2 of 3 voting members up", "leads in term");
       browser.awaitText(MEMBERS, "Unreachable", "Leader");
-      browser.awaitText("main", "etcdctl member remove");
+      browser.awaitText("main", "mooring member remove");
 
       cluster.kill((next + 2) % 3);
       browser.awaitText("main", "Unavailable", "There is no leader", "a leader needs 2");

@@ -105,7 +105,7 @@ class ServicesPageIT {
       browser.allowFailedRequests();
       browser.open(url.toString(), "services");
       browser.logIn("ann");
-      browser.awaitText("main", "No service is registered yet", "etcdctl --endpoints " + url);
+      browser.awaitText("main", "No service is registered yet", "mooring put --endpoints " + url);
 
       for (int lease = 1; lease <= 3; lease++) {
         root.rpc("lease/grant", JsonObject.of("ID", lease, "TTL", 600));

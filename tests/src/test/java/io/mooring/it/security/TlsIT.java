@@ -34,19 +34,14 @@ class TlsIT {
     return new Terminal().output("cert", arguments);
   }
 
-  /** Returns the flags in the output of {@code mooring cert}. */
-  private static List<String> flags(String output, String begin) {
-    String text = output.substring(output.indexOf(begin));
-    return Stream.of(text.split("[\\s\\\\]+"))
-        .dropWhile(word -> !word.startsWith("--"))
-        .takeWhile(word -> !word.equals("Clients"))
-        .toList();
-  }
-
   private Etcdctl etcdctl(String user) {
-    List<String> flags = new ArrayList<>(flags(cert("client", user), "etcdctl --cacert"));
-    flags.add("--endpoints=https://127.0.0.1:" + clientPort);
-    return new Etcdctl(flags.toArray(String[]::new));
+    cert("client", user);
+    Path files = temp.resolve("certs/clients").resolve(user);
+    return new Etcdctl(
+        "--cacert=" + files.resolve("client-ca.crt"),
+        "--cert=" + files.resolve("client.crt"),
+        "--key=" + files.resolve("client.key"),
+        "--endpoints=https://127.0.0.1:" + clientPort);
   }
 
   @Test
@@ -68,7 +63,8 @@ class TlsIT {
             .endsWith("------");
       }
     }
-    List<String> flags = new ArrayList<>(flags(made, "--cert-file"));
+    assertThat(made).contains("--certs-dir " + temp.resolve("certs/m1"));
+    List<String> flags = new ArrayList<>(List.of("--certs-dir=" + temp.resolve("certs/m1")));
     String peerUrl = "https://127.0.0.1:" + peerPort;
     String clientUrl = "https://127.0.0.1:" + clientPort;
     flags.addAll(

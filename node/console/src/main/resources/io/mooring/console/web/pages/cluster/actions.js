@@ -20,7 +20,7 @@ export async function moveLeader(cluster, member, onConfirmed) {
     await confirm({
       title: `${leader.name} runs an older release`,
       body: html`<div class="stack"><p>It hands over only when a client asks it directly:</p>
-        <pre class="code" tabindex="0">etcdctl --endpoints ${leader.clientUrls[0]} move-leader ${member.id}</pre></div>`,
+        <pre class="code" tabindex="0">mooring move-leader ${member.id} --endpoints ${leader.clientUrls[0]}</pre></div>`,
       action: 'OK',
     });
     return;

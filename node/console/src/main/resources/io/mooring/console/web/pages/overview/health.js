@@ -88,14 +88,14 @@ function alarm(type, name) {
     ? {
         tone: 'bad',
         title: `Alarm NOSPACE: ${name} is out of space`,
-        advice: html`Writes that need space are refused. Delete keys and run <code>etcdctl compaction</code> with the
-          newest revision, make room on the disk, or restart the members with a larger
+        advice: html`Writes that need space are refused. Delete keys and run <code>mooring compact current</code>,
+          make room on the disk, or restart the members with a larger
           <code>--quota-backend-bytes</code>. The log of ${name} says whether the quota or the disk is full.`,
       }
     : {
         tone: 'bad',
         title: `Alarm ${type}: the data of ${name} is marked as damaged`,
-        advice: html`Writes are refused. Replace the member, then run <code>etcdctl alarm disarm</code>.`,
+        advice: html`Writes are refused. Replace the member, then run <code>mooring alarm disarm</code>.`,
       };
 }
 
@@ -109,7 +109,7 @@ function trouble(member, hasQuorum) {
   /** @type {(title: string, advice: unknown) => Finding[]} */
   const warn = (title, advice) => [{ tone: 'warn', title: `${nameOf(member)} ${title}`, advice }];
   if (!member.reachable) {
-    const replace = html`If it is gone for good, run <code>etcdctl member remove ${member.id}</code> and add a new member.`;
+    const replace = html`If it is gone for good, run <code>mooring member remove ${member.id}</code> and add a new member.`;
     return member.name
       ? warn('is unreachable', html`Start it, or repair the network to it. ${hasQuorum ? replace : ''}`)
       : warn('was added, but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);

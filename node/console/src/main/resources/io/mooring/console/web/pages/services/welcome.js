@@ -11,8 +11,8 @@ const JAVA = `client.registry().register(
 /** What the page shows while no service is registered. */
 export function welcome() {
   const user = session.authEnabled ? ' --user NAME' : '';
-  const shell = `etcdctl --endpoints ${location.origin}${user} \\
-  put ${root()}/services/pay/10.0.0.7:9000 \\
+  const shell = `mooring put --endpoints ${location.origin}${user} \\
+  ${root()}/services/pay/10.0.0.7:9000 \\
   '{"name":"pay", "Addr":"10.0.0.7:9000",
     "endpoints":["grpc://10.0.0.7:9000"]}'`;
   return html`

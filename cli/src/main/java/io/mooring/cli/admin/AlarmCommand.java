@@ -1,0 +1,79 @@
+package io.mooring.cli.admin;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.cli.command.AdminCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.client.Alarm;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import picocli.CommandLine;
+
+/** The commands of {@code mooring alarm}. */
+@CommandLine.Command(
+    name = "alarm",
+    description = "Lists and disarms alarms, which make a cluster refuse writes.",
+    subcommands = {AlarmCommand.ListAlarms.class, AlarmCommand.Disarm.class})
+public final class AlarmCommand {
+
+  /** Does something with each alarm, and prints a line for it. */
+  abstract static class Action extends AdminCommand {
+
+    /** Returns the end of the alarm's line. */
+    abstract String handle(RemoteCluster cluster, Alarm alarm);
+
+    @Override
+    protected final int run(RemoteCluster cluster, Invocation invocation) {
+      List<Alarm> alarms = await(cluster.client().cluster().alarms());
+      if (alarms.isEmpty()) {
+        invocation.err().println("mooring: there is no alarm");
+        return 0;
+      }
+      Roster roster = Roster.readLocal(cluster);
+      for (Alarm alarm : alarms) {
+        String id = Long.toHexString(alarm.memberId());
+        String member =
+            roster.members().stream()
+                .filter(it -> it.getID() == alarm.memberId())
+                .map(Roster::label)
+                .findAny()
+                .orElse(id);
+        String type = alarm.type() == Alarm.Type.NO_SPACE ? "NOSPACE" : alarm.type().name();
+        String outcome = handle(cluster, alarm);
+        print(
+            invocation,
+            type + " of member " + member + outcome,
+            JsonObject.of("alarm", type, "member_id", id));
+      }
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(name = "list", description = "Lists the alarms, with what to do.")
+  static final class ListAlarms extends Action {
+
+    @Override
+    String handle(RemoteCluster cluster, Alarm alarm) {
+      return switch (alarm.type()) {
+        case NO_SPACE ->
+            ": its quota or its disk is full, and its log says which. Free the disk, or delete keys"
+                + " and run: mooring compact current";
+        case CORRUPT -> ": replace the member, then run: mooring alarm disarm";
+        case OTHER -> "";
+      };
+    }
+  }
+
+  @CommandLine.Command(
+      name = "disarm",
+      description = "Ends all alarms. One whose cause remains is raised again.")
+  static final class Disarm extends Action {
+
+    @Override
+    String handle(RemoteCluster cluster, Alarm alarm) {
+      await(cluster.client().cluster().disarm(alarm));
+      return " is disarmed";
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.mooring.cli.admin;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.cli.command.AdminCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Get;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring compact}: etcdctl's {@code compaction}. */
+@CommandLine.Command(
+    name = "compact",
+    aliases = "compaction",
+    description = {
+      "Discards the history before a revision, and so frees its space.",
+      "",
+      "Current values stay. Older revisions can no longer be read or watched."
+    })
+public final class CompactCommand extends AdminCommand {
+
+  @Parameters(
+      paramLabel = "REVISION",
+      description = "the oldest that stays readable, or current to discard all history")
+  private String word = "";
+
+  @Option(names = "--physical", order = 1, description = "waits until the space is free")
+  private boolean physical;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    long revision =
+        word.equals("current")
+            ? cluster.client().blocking().execute(Get.key("\0").countOnly()).revision()
+            : Values.number("REVISION", word, 1, Long.MAX_VALUE);
+    CompactionRequest request =
+        CompactionRequest.newBuilder().setRevision(revision).setPhysical(physical).build();
+    try {
+      await(cluster.transport().call(Call.of(Rpc.COMPACT, request)));
+    } catch (MooringException e) {
+      // Without writes in between, the second "compact current" finds its work done.
+      if (e.reason() != MooringException.Reason.COMPACTED || !word.equals("current")) {
+        throw e;
+      }
+    }
+    print(invocation, "compacted revision " + revision, JsonObject.of("revision", revision));
+    return 0;
+  }
+
+  @Override
+  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+    return switch (refusal) {
+      case COMPACTED -> "revision " + word + " has been compacted already";
+      case FUTURE_REVISION ->
+          "revision %s is in the future; the current one is %d"
+              .formatted(word, cluster.await(cluster.client().cluster().status()).revision());
+      default -> super.explain(refusal, cluster);
+    };
+  }
+}

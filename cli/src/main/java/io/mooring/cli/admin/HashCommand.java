@@ -1,0 +1,101 @@
+package io.mooring.cli.admin;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.api.etcdserverpb.HashKVRequest;
+import io.mooring.api.etcdserverpb.HashKVResponse;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.cli.command.AdminCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Table;
+import io.mooring.cli.command.Values;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring member hash}: etcdctl's {@code endpoint hashkv --cluster}. */
+@CommandLine.Command(
+    name = "hash",
+    description = {
+      "Prints each voter's hash of all keys and their history, at one revision.",
+      "",
+      "The exit code is 1 if a voter does not answer, or if two that have compacted to the same"
+          + " revision have different hashes."
+    })
+final class HashCommand extends AdminCommand {
+
+  /** A member reads its whole store. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(30);
+
+  @Option(
+      names = "--rev",
+      order = 1,
+      paramLabel = "N",
+      description = "the revision [the newest that all have]")
+  private @Nullable String given;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    long asked = given == null ? 0 : Values.number("rev", given, 1, Long.MAX_VALUE);
+    Roster roster = Roster.read(cluster);
+    List<String> problems = new ArrayList<>();
+    Map<Member, String> urls = new LinkedHashMap<>();
+    for (Member member : roster.members()) {
+      if (!member.getIsLearner()) {
+        roster
+            .answeringUrl(member)
+            .ifPresentOrElse(
+                url -> urls.put(member, url),
+                () -> problems.add("member " + Roster.label(member) + " does not answer"));
+      }
+    }
+    long revision = asked > 0 ? asked : commonRevision(cluster, urls);
+    Table table = new Table("NAME", "REVISION", "COMPACTED", "HASH");
+    Map<Long, Long> hashByCompaction = new HashMap<>();
+    for (Map.Entry<Member, String> entry : urls.entrySet()) {
+      String name = roster.uniqueName(entry.getKey());
+      HashKVResponse answer = hash(cluster, entry.getValue(), revision);
+      long compacted = Math.max(0, answer.getCompactRevision());
+      long hash = Integer.toUnsignedLong(answer.getHash());
+      if (hashByCompaction.computeIfAbsent(compacted, first -> hash) != hash) {
+        problems.add("member " + SafeText.of(name) + " has other data than one above it");
+      }
+      if (json()) {
+        JsonObject object =
+            JsonObject.of(
+                "name", name, "revision", revision, "compact_revision", compacted, "hash", hash);
+        invocation.out().println(SafeText.json(object));
+      }
+      table.add(
+          List.of(name, Long.toString(revision), Long.toString(compacted), Long.toString(hash)));
+    }
+    if (!json()) {
+      invocation.out().print(table);
+    }
+    problems.forEach(problem -> invocation.err().println("mooring: " + problem));
+    return problems.isEmpty() ? 0 : 1;
+  }
+
+  private static long commonRevision(RemoteCluster cluster, Map<Member, String> urls) {
+    return urls.values().stream()
+        .mapToLong(url -> await(cluster.client().cluster().status(url)).revision())
+        .min()
+        .orElse(0);
+  }
+
+  private static HashKVResponse hash(RemoteCluster cluster, String url, long revision) {
+    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
+    return await(cluster.transport().call(Call.of(Rpc.HASH_KV, request).at(url).timeout(TIMEOUT)));
+  }
+}

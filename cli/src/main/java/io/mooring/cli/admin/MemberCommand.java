@@ -1,0 +1,279 @@
+package io.mooring.cli.admin;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.StartException;
+import io.mooring.cli.command.AdminCommand;
+import io.mooring.cli.command.Hints;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Table;
+import io.mooring.cli.command.UsageException;
+import io.mooring.client.Cluster;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands of {@code mooring member}, and {@code mooring move-leader}. */
+@CommandLine.Command(
+    name = "member",
+    description = "Lists, adds and removes the members of a cluster.",
+    subcommands = {
+      MemberCommand.ListMembers.class,
+      MemberCommand.Add.class,
+      MemberCommand.Remove.class,
+      MemberCommand.Promote.class,
+      MemberCommand.Update.class,
+      HashCommand.class
+    })
+public final class MemberCommand {
+
+  /** A change of the membership. */
+  abstract static class Change extends AdminCommand {
+
+    @Override
+    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+      return switch (refusal) {
+        case UNHEALTHY_CLUSTER, NOT_ENOUGH_STARTED ->
+            "refused, since the cluster could lose its majority. "
+                + Roster.read(cluster).adviseOnAbsent();
+        case BAD_MEMBER_URLS -> "a peer URL must be http://HOST:PORT or https://HOST:PORT";
+        case PEER_URL_EXISTS -> "another member has this peer URL; mooring member list shows which";
+        case TOO_MANY_LEARNERS ->
+            "the cluster has as many learners as --max-learners allows; first promote or remove one";
+        case NOT_LEARNER -> "the member votes already";
+        case LEARNER_NOT_READY ->
+            "the learner has not caught up with the leader; start it, or try again in a moment";
+        default -> super.explain(refusal, cluster);
+      };
+    }
+  }
+
+  /** A change of one existing member. */
+  abstract static class Action extends Change {
+
+    @Parameters(index = "0", paramLabel = "MEMBER", description = "its name, id or peer URL")
+    private String word = "";
+
+    /** Makes the change, and returns the end of a sentence about the member. */
+    abstract String change(Cluster cluster, Roster roster, Member member);
+
+    @Override
+    protected final int run(RemoteCluster cluster, Invocation invocation) {
+      Roster roster = Roster.read(cluster);
+      Member member = roster.find(word);
+      String outcome = change(cluster.client().cluster(), roster, member);
+      print(
+          invocation,
+          "member " + Roster.label(member) + " " + outcome,
+          JsonObject.of("id", Roster.id(member), "name", member.getName()));
+      return 0;
+    }
+  }
+
+  /** The option {@code --peer-urls}. A mixin of picocli. */
+  static final class PeerUrls {
+
+    @Option(
+        names = "--peer-urls",
+        required = true,
+        order = 1,
+        paramLabel = "URL,...",
+        description = "where the other members reach it, such as https://10.0.0.4:2380")
+    private String text = "";
+
+    /** A server takes any text in an update, and the member would be cut off. */
+    List<String> get() {
+      List<String> urls = Stream.of(text.split(",", -1)).map(String::strip).toList();
+      if (!urls.stream().allMatch(url -> url.matches("https?://[^/\\s]+:\\d+|unixs?:\\S+"))) {
+        throw UsageException.invalid("peer-urls", text, "must be URLs such as http://HOST:PORT");
+      }
+      return urls;
+    }
+  }
+
+  @CommandLine.Command(
+      name = "list",
+      description = "Lists the members with their URLs. mooring status tells which of them answer.")
+  static final class ListMembers extends AdminCommand {
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      boolean hasLeader = await(cluster.client().cluster().status()).leaderId() != 0;
+      Roster roster = hasLeader ? Roster.read(cluster) : Roster.readLocal(cluster);
+      if (!hasLeader) {
+        invocation.err().println("mooring: the member has no leader, so this list may be old");
+      }
+      if (json()) {
+        roster.members().forEach(member -> invocation.out().println(SafeText.json(object(member))));
+      } else {
+        Table table = new Table("NAME", "ID", "ROLE", "STATUS", "PEER URLS", "CLIENT URLS");
+        roster.members().forEach(member -> table.add(row(member)));
+        invocation.out().print(table);
+      }
+      return 0;
+    }
+
+    private static List<String> row(Member member) {
+      return List.of(
+          member.getName(),
+          Roster.id(member),
+          member.getIsLearner() ? "learner" : "voter",
+          member.getName().isEmpty() ? "unstarted" : "started",
+          String.join(",", member.getPeerURLsList()),
+          String.join(",", member.getClientURLsList()));
+    }
+
+    private static JsonObject object(Member member) {
+      return new JsonObject()
+          .put("name", member.getName())
+          .put("id", Roster.id(member))
+          .put("learner", member.getIsLearner())
+          .put("peer_urls", List.copyOf(member.getPeerURLsList()))
+          .put("client_urls", List.copyOf(member.getClientURLsList()));
+    }
+  }
+
+  @CommandLine.Command(
+      name = "add",
+      description = {
+        "Adds a member, and prints the flags to start it with.",
+        "",
+        "To replace a member, remove the old one first."
+      })
+  static final class Add extends Change {
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "the --name of the new member")
+    private String name = "";
+
+    @Mixin private PeerUrls peerUrls = new PeerUrls();
+
+    @Option(names = "--learner", order = 2, description = "it does not vote until it is promoted")
+    private boolean learner;
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      if (!name.matches("[^,=\\s]+")) {
+        throw UsageException.invalid("NAME", name, "must be a word without , and =");
+      }
+      List<String> urls = peerUrls.get();
+      Roster roster = Roster.read(cluster);
+      roster.members().forEach(member -> refuseIfTaken(member, urls));
+      Cluster calls = cluster.client().cluster();
+      String id =
+          Long.toHexString(await(learner ? calls.addLearner(urls) : calls.addMember(urls)).id());
+      String initialCluster = initialCluster(roster, urls);
+      String text =
+          """
+          member %s (%s) is added. Start it with an empty data directory and these flags:
+
+            --name %s --initial-advertise-peer-urls %s \\
+            --initial-cluster %s \\
+            --initial-cluster-state existing"""
+              .formatted(
+                  SafeText.of(name),
+                  id,
+                  Hints.quote(name),
+                  Hints.quote(String.join(",", urls)),
+                  Hints.quote(initialCluster));
+      print(
+          invocation,
+          text + nextStep(roster),
+          JsonObject.of("id", id, "name", name, "initial_cluster", initialCluster));
+      return 0;
+    }
+
+    private void refuseIfTaken(Member member, List<String> urls) {
+      boolean sameName = member.getName().equals(name);
+      if (sameName || urls.stream().anyMatch(member.getPeerURLsList()::contains)) {
+        throw new StartException(
+            "member %s has this %s already; to replace it, first run: %s"
+                .formatted(
+                    Roster.label(member),
+                    sameName ? "name" : "peer URL",
+                    Hints.command("member remove", Roster.id(member))));
+      }
+    }
+
+    /** A member that joins finds the others by their URLs, so an id may stand for a name. */
+    private String initialCluster(Roster roster, List<String> urls) {
+      List<String> entries = new ArrayList<>();
+      for (Member member : roster.members()) {
+        member.getPeerURLsList().forEach(url -> entries.add(roster.uniqueName(member) + "=" + url));
+      }
+      urls.forEach(url -> entries.add(name + "=" + url));
+      return String.join(",", entries);
+    }
+
+    private String nextStep(Roster before) {
+      if (learner) {
+        return "\n\nWhen it has caught up, run: " + Hints.command("member promote", name);
+      }
+      long voters = before.members().stream().filter(member -> !member.getIsLearner()).count();
+      return voters == 1 ? "\n\nUntil it runs, the cluster has no majority." : "";
+    }
+  }
+
+  @CommandLine.Command(
+      name = "remove",
+      description = "Removes a member for good. If it runs, it exits. Its data directory stays.")
+  static final class Remove extends Action {
+
+    @Override
+    String change(Cluster cluster, Roster roster, Member member) {
+      if (!member.getIsLearner()
+          && roster.members().stream().filter(it -> !it.getIsLearner()).count() == 1) {
+        throw new StartException("the only voter of a cluster cannot be removed");
+      }
+      await(cluster.removeMember(member.getID()));
+      return "is removed";
+    }
+  }
+
+  @CommandLine.Command(name = "promote", description = "Makes a learner a voter.")
+  static final class Promote extends Action {
+
+    @Override
+    String change(Cluster cluster, Roster roster, Member member) {
+      await(cluster.promote(member.getID()));
+      return "is a voter";
+    }
+  }
+
+  @CommandLine.Command(name = "update", description = "Changes the peer URLs of a member.")
+  static final class Update extends Action {
+
+    @Mixin private PeerUrls peerUrls = new PeerUrls();
+
+    @Override
+    String change(Cluster cluster, Roster roster, Member member) {
+      await(cluster.updateMember(member.getID(), peerUrls.get()));
+      return "has the peer URLs " + SafeText.of(String.join(",", peerUrls.get()));
+    }
+  }
+
+  /** The command {@code mooring move-leader}. Unlike etcdctl's, it finds the leader itself. */
+  @CommandLine.Command(name = "move-leader", description = "Makes another member the leader.")
+  public static final class MoveLeader extends Action {
+
+    @Override
+    String change(Cluster cluster, Roster roster, Member member) {
+      if (member.getIsLearner()) {
+        throw new StartException(
+            "a learner cannot lead; first run: "
+                + Hints.command("member promote", roster.uniqueName(member)));
+      }
+      await(cluster.moveLeader(roster.leaderUrl(), member.getID()));
+      return "is the leader";
+    }
+  }
+}

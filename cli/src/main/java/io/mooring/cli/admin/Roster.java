@@ -1,0 +1,142 @@
+package io.mooring.cli.admin;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.etcdserverpb.MemberListRequest;
+import io.mooring.base.StartException;
+import io.mooring.cli.command.Hints;
+import io.mooring.cli.command.SafeText;
+import io.mooring.client.MemberStatus;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The members of a cluster, as an operator names them. A member has no name before its first start,
+ * and several may have the same.
+ *
+ * @param members by name
+ */
+record Roster(RemoteCluster cluster, List<Member> members) {
+
+  /** Reads the current members, which needs a leader. */
+  static Roster read(RemoteCluster cluster) {
+    return read(cluster, true);
+  }
+
+  /** Reads the members that the connected one knows. */
+  static Roster readLocal(RemoteCluster cluster) {
+    return read(cluster, false);
+  }
+
+  private static Roster read(RemoteCluster cluster, boolean linearizable) {
+    MemberListRequest request =
+        MemberListRequest.newBuilder().setLinearizable(linearizable).build();
+    var rpc = linearizable ? Rpc.MEMBER_LIST : Rpc.SERIALIZABLE_MEMBER_LIST;
+    List<Member> members = await(cluster.transport().call(Call.of(rpc, request))).getMembersList();
+    return new Roster(
+        cluster, members.stream().sorted(Comparator.comparing(Member::getName)).toList());
+  }
+
+  static String id(Member member) {
+    return Long.toHexString(member.getID());
+  }
+
+  /** Returns name and id, for a sentence. */
+  static String label(Member member) {
+    return member.getName().isEmpty()
+        ? id(member)
+        : SafeText.of(member.getName()) + " (" + id(member) + ")";
+  }
+
+  /** Returns the member's name if that stands for it alone, and otherwise its id. */
+  String uniqueName(Member member) {
+    return matches(member.getName()).equals(List.of(member)) ? member.getName() : id(member);
+  }
+
+  /**
+   * Returns the member with this name, id or peer URL.
+   *
+   * @throws StartException unless there is exactly one
+   */
+  Member find(String word) {
+    List<Member> found = matches(word);
+    if (found.isEmpty()) {
+      List<String> names = members.stream().map(this::uniqueName).toList();
+      throw new StartException(
+          "there is no member " + SafeText.of(word) + Hints.choices(word, names));
+    }
+    if (found.size() > 1) {
+      throw new StartException(
+          "several members are called %s; name one by its id: %s"
+              .formatted(
+                  SafeText.of(word),
+                  found.stream().map(Roster::id).collect(Collectors.joining(", "))));
+    }
+    return found.get(0);
+  }
+
+  private List<Member> matches(String word) {
+    if (word.isEmpty()) {
+      return List.of();
+    }
+    String id = word.replaceFirst("^0+", "");
+    return members.stream()
+        .filter(
+            member ->
+                member.getName().equals(word)
+                    || id(member).equalsIgnoreCase(id)
+                    || member.getPeerURLsList().contains(word))
+        .toList();
+  }
+
+  /** Returns a URL at which the leader answers. */
+  String leaderUrl() {
+    long leaderId = await(cluster.client().cluster().status()).leaderId();
+    return members.stream()
+        .filter(member -> member.getID() == leaderId)
+        .findAny()
+        .flatMap(this::answeringUrl)
+        .orElseThrow(
+            () -> new StartException("the leader does not answer; add its URL to --endpoints"));
+  }
+
+  /** Tries the advertised URLs, and then the given endpoints, which may be the only way there. */
+  Optional<String> answeringUrl(Member member) {
+    return Stream.concat(member.getClientURLsList().stream(), cluster.endpoints().stream())
+        .distinct()
+        .filter(url -> status(url).filter(it -> it.memberId() == member.getID()).isPresent())
+        .findFirst();
+  }
+
+  private Optional<MemberStatus> status(String url) {
+    try {
+      return Optional.of(await(cluster.client().cluster().status(url)));
+    } catch (MooringException | IllegalArgumentException unreachable) {
+      return Optional.empty();
+    }
+  }
+
+  /** Says what to do about the voters that do not answer. */
+  String adviseOnAbsent() {
+    List<String> lines =
+        members.stream()
+            .filter(member -> !member.getIsLearner() && answeringUrl(member).isEmpty())
+            .map(
+                member ->
+                    "Member %s does not answer. Start it, or if it is gone for good, first run: %s"
+                        .formatted(
+                            label(member), Hints.command("member remove", uniqueName(member))))
+            .toList();
+    return lines.isEmpty()
+        ? "All voters answer, but not all are connected to each other; see their logs"
+        : String.join("\n", lines);
+  }
+}

@@ -1,0 +1,172 @@
+package io.mooring.cli.auth;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.cli.command.AdminCommand;
+import io.mooring.cli.command.Hints;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.RangeOptions;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.client.KeyRange;
+import io.mooring.client.Permission;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The commands of {@code mooring role}, with the arguments of etcdctl's. */
+@CommandLine.Command(
+    name = "role",
+    description = "Manages roles and their permissions.",
+    subcommands = {
+      RoleCommand.Add.class,
+      RoleCommand.Delete.class,
+      RoleCommand.Get.class,
+      RoleCommand.ListRoles.class,
+      RoleCommand.GrantPermission.class,
+      RoleCommand.RevokePermission.class
+    })
+public final class RoleCommand {
+
+  private static final String KEY_HELP = "a key, or the first of a range";
+  private static final String END_HELP = "the key before which the range ends";
+
+  static String describeAbsence(RemoteCluster cluster, String role) {
+    return "there is no role %s%s\nTo add it, run: %s"
+        .formatted(
+            SafeText.of(role),
+            Hints.choices(role, cluster.await(cluster.client().auth().roles())),
+            Hints.command("role add", role));
+  }
+
+  /** A command about one role. */
+  abstract static class Action extends AdminCommand {
+
+    @Parameters(index = "0", paramLabel = "ROLE", description = "the name of the role")
+    String role = "";
+
+    final int report(Invocation invocation, String outcome) {
+      print(
+          invocation, "the role " + SafeText.of(role) + " " + outcome, JsonObject.of("role", role));
+      return 0;
+    }
+
+    @Override
+    protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+      return switch (refusal) {
+        case ROLE_NOT_FOUND -> describeAbsence(cluster, role);
+        case ROLE_EXISTS -> "the role " + SafeText.of(role) + " exists already";
+        case INVALID_AUTH_MANAGEMENT -> "while authentication is on, the role root must stay";
+        case PERMISSION_NOT_GRANTED ->
+            "name the keys of a permission exactly; "
+                + RoleDescription.read(cluster.client().auth(), role).text();
+        default -> super.explain(refusal, cluster);
+      };
+    }
+  }
+
+  @CommandLine.Command(name = "add", description = "Adds a role, without any permission.")
+  static final class Add extends Action {
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      Values.checkName("ROLE", role);
+      await(cluster.client().auth().addRole(role));
+      return report(invocation, "is added");
+    }
+  }
+
+  @CommandLine.Command(name = "delete", description = "Deletes a role. Its users lose it.")
+  static final class Delete extends Action {
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      await(cluster.client().auth().deleteRole(role));
+      return report(invocation, "is deleted");
+    }
+  }
+
+  @CommandLine.Command(name = "get", description = "Shows the permissions of a role.")
+  static final class Get extends Action {
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      RoleDescription description = RoleDescription.read(cluster.client().auth(), role);
+      print(invocation, description.text(), description.json());
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(name = "list", description = "Lists the roles.")
+  static final class ListRoles extends AdminCommand {
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      for (String role : await(cluster.client().auth().roles())) {
+        print(invocation, SafeText.of(role), JsonObject.of("role", role));
+      }
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(
+      name = "grant-permission",
+      description = "Lets a role read or write a key or a range of keys.")
+  static final class GrantPermission extends Action {
+
+    @Parameters(index = "1", paramLabel = "TYPE", description = "read, write or readwrite")
+    private String type = "";
+
+    @Parameters(index = "2", paramLabel = "KEY", description = KEY_HELP)
+    private String key = "";
+
+    @Parameters(index = "3", arity = "0..1", paramLabel = "RANGE_END", description = END_HELP)
+    private @Nullable String end;
+
+    @Mixin private RangeOptions.Flags flags = new RangeOptions.Flags();
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      Permission.Access access =
+          Stream.of(Permission.Access.values())
+              .filter(it -> RoleDescription.word(it).equalsIgnoreCase(type))
+              .findAny()
+              .orElseThrow(
+                  () -> UsageException.invalid("TYPE", type, "must be read, write or readwrite"));
+      if (flags.isEmptyPrefix(key)) {
+        // An unset variable in a script must not grant everything.
+        throw UsageException.invalid("the prefix is empty; for all keys, say '' --from-key");
+      }
+      Permission permission = Permission.of(access, flags.range(key, end));
+      await(cluster.client().auth().grantPermission(role, permission));
+      return report(invocation, "has " + RoleDescription.describe(permission));
+    }
+  }
+
+  @CommandLine.Command(
+      name = "revoke-permission",
+      description = "Takes a permission away. Name its keys as they were granted.")
+  static final class RevokePermission extends Action {
+
+    @Parameters(index = "1", paramLabel = "KEY", description = KEY_HELP)
+    private String key = "";
+
+    @Parameters(index = "2", arity = "0..1", paramLabel = "RANGE_END", description = END_HELP)
+    private @Nullable String end;
+
+    @Mixin private RangeOptions.Flags flags = new RangeOptions.Flags();
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      KeyRange keys = flags.range(key, end);
+      await(cluster.client().auth().revokePermission(role, keys));
+      return report(invocation, "has lost its permission on " + RoleDescription.describe(keys));
+    }
+  }
+}

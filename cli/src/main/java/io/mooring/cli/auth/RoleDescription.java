@@ -1,0 +1,72 @@
+package io.mooring.cli.auth;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.cli.command.SafeText;
+import io.mooring.client.Auth;
+import io.mooring.client.KeyRange;
+import io.mooring.client.Permission;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+
+/** A role with its permissions, in the words with which they are granted. */
+record RoleDescription(String role, List<Permission> permissions) {
+
+  private static final String ROOT = "root";
+
+  /** The role root may be granted without having been added, and its permissions do not count. */
+  static RoleDescription read(Auth auth, String role) {
+    return new RoleDescription(
+        role,
+        role.equals(ROOT)
+            ? List.of(Permission.of(Permission.Access.READ_WRITE, KeyRange.all()))
+            : await(auth.permissionsOf(role)));
+  }
+
+  String text() {
+    StringBuilder text = new StringBuilder("the role " + SafeText.of(role) + " has");
+    text.append(permissions.isEmpty() ? " no permission" : ":");
+    permissions.forEach(permission -> text.append("\n  ").append(describe(permission)));
+    return text.toString();
+  }
+
+  JsonObject json() {
+    JsonArray list = new JsonArray();
+    for (Permission permission : permissions) {
+      JsonObject object = JsonObject.of("type", word(permission.access()));
+      SafeText.put(object, "key", permission.keys().start());
+      SafeText.put(object, "range_end", permission.keys().end());
+      list.add(object);
+    }
+    return JsonObject.of("role", role, "permissions", list);
+  }
+
+  static String describe(Permission permission) {
+    return word(permission.access()) + " on " + describe(permission.keys());
+  }
+
+  static String describe(KeyRange keys) {
+    String start = SafeText.of(keys.start().toArray());
+    if (keys.equals(KeyRange.all())) {
+      return "all keys";
+    }
+    if (keys.end().size() == 0) {
+      return "the key " + start;
+    }
+    if (keys.equals(KeyRange.from(keys.start()))) {
+      return "all keys from " + start;
+    }
+    return keys.start().size() > 0 && keys.equals(KeyRange.prefix(keys.start()))
+        ? "the prefix " + start
+        : "the keys from " + start + " to before " + SafeText.of(keys.end().toArray());
+  }
+
+  static String word(Permission.Access access) {
+    return switch (access) {
+      case READ -> "read";
+      case WRITE -> "write";
+      case READ_WRITE -> "readwrite";
+    };
+  }
+}

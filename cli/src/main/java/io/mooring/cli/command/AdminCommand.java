@@ -1,0 +1,16 @@
+package io.mooring.cli.command;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.member.bootstrap.RemoteCluster;
+import org.jspecify.annotations.Nullable;
+
+/** A command for which a cluster with authentication may demand the role root. */
+public abstract class AdminCommand extends ClientCommand {
+
+  @Override
+  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+    return refusal == EtcdError.PERMISSION_DENIED
+        ? "permission denied: this needs a user with the role root; see --user"
+        : null;
+  }
+}

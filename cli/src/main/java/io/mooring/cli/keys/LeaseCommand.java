@@ -1,0 +1,177 @@
+package io.mooring.cli.keys;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Values;
+import io.mooring.client.Bytes;
+import io.mooring.client.Lease;
+import io.mooring.client.Leases;
+import io.mooring.client.MooringException;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Optional;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands of {@code mooring lease}, with the arguments of etcdctl's. */
+@CommandLine.Command(
+    name = "lease",
+    description = {
+      "Grants, renews and revokes leases, with which keys expire.",
+      "",
+      "The exit code is 3 if a lease does not exist."
+    },
+    subcommands = {
+      LeaseCommand.Grant.class,
+      LeaseCommand.Revoke.class,
+      LeaseCommand.TimeToLive.class,
+      LeaseCommand.ListLeases.class,
+      LeaseCommand.KeepAlive.class
+    })
+public final class LeaseCommand {
+
+  private static JsonObject object(Lease lease) {
+    return JsonObject.of("id", lease.toString(), "ttl_seconds", lease.ttl().toSeconds());
+  }
+
+  /** A command about one lease. */
+  abstract static class Action extends ClientCommand {
+
+    @Parameters(paramLabel = "ID", description = "of the lease, in hexadecimal")
+    private String text = "";
+
+    /** Returns false, or fails with {@code NOT_FOUND}, if the lease does not exist. */
+    abstract boolean run(RemoteCluster cluster, Invocation invocation, long id);
+
+    @Override
+    protected final int run(RemoteCluster cluster, Invocation invocation) {
+      try {
+        if (run(cluster, invocation, Values.leaseId(text))) {
+          return 0;
+        }
+      } catch (MooringException e) {
+        if (e.reason() != MooringException.Reason.NOT_FOUND) {
+          throw e;
+        }
+      }
+      invocation.err().println("mooring: lease " + text + " has expired, or was never granted");
+      return NOT_FOUND;
+    }
+  }
+
+  @CommandLine.Command(name = "grant", description = "Creates a lease, for put --lease.")
+  static final class Grant extends ClientCommand {
+
+    @Parameters(paramLabel = "TTL", description = "seconds, or a duration such as 5m")
+    private String ttl = "";
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      Lease lease = await(cluster.client().leases().grant(Values.duration("TTL", ttl)));
+      String text = "lease %s granted with TTL(%ds)".formatted(lease, lease.ttl().toSeconds());
+      print(invocation, text, object(lease));
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(name = "revoke", description = "Ends a lease, and deletes its keys.")
+  static final class Revoke extends Action {
+
+    @Override
+    boolean run(RemoteCluster cluster, Invocation invocation, long id) {
+      // The client takes the revocation of an absent lease for a success, and so a mistyped id.
+      if (await(cluster.client().leases().get(id)).isEmpty()) {
+        return false;
+      }
+      await(cluster.client().leases().revoke(id));
+      print(
+          invocation, "lease %x revoked".formatted(id), JsonObject.of("id", Long.toHexString(id)));
+      return true;
+    }
+  }
+
+  @CommandLine.Command(name = "timetolive", description = "Shows the time that a lease has left.")
+  static final class TimeToLive extends Action {
+
+    @Option(names = "--keys", order = 1, description = "also lists its keys")
+    private boolean withKeys;
+
+    @Override
+    boolean run(RemoteCluster cluster, Invocation invocation, long id) {
+      Leases leases = cluster.client().leases();
+      Optional<Lease> found = await(withKeys ? leases.getWithKeys(id) : leases.get(id));
+      found.ifPresent(lease -> show(lease, invocation));
+      return found.isPresent();
+    }
+
+    private void show(Lease lease, Invocation invocation) {
+      long remaining = lease.remaining().toSeconds();
+      StringBuilder text =
+          new StringBuilder(
+              "lease %s granted with TTL(%ds), remaining(%ds)"
+                  .formatted(lease, lease.ttl().toSeconds(), remaining));
+      JsonArray keys = new JsonArray();
+      for (Bytes key : lease.keys()) {
+        text.append('\n').append(SafeText.of(key.toArray()));
+        keys.add(SafeText.put(new JsonObject(), "key", key));
+      }
+      JsonObject object = object(lease).put("remaining_seconds", remaining);
+      print(invocation, text.toString(), withKeys ? object.put("keys", keys) : object);
+    }
+  }
+
+  @CommandLine.Command(name = "list", description = "Lists the ids of all leases.")
+  static final class ListLeases extends ClientCommand {
+
+    @Override
+    protected int run(RemoteCluster cluster, Invocation invocation) {
+      for (long id : await(cluster.client().leases().list())) {
+        print(invocation, Long.toHexString(id), JsonObject.of("id", Long.toHexString(id)));
+      }
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(
+      name = "keep-alive",
+      description = "Renews a lease, until the command is stopped or the lease has ended.")
+  static final class KeepAlive extends Action {
+
+    private static final int RENEWALS_PER_TTL = 3;
+    private static final int RETRY_MS = 500;
+
+    @Option(names = "--once", order = 1, description = "renews it only once")
+    private boolean once;
+
+    @Override
+    boolean run(RemoteCluster cluster, Invocation invocation, long id) {
+      long pauseMs = renew(cluster, invocation, id);
+      while (!once) {
+        cluster.pause(pauseMs);
+        try {
+          pauseMs = renew(cluster, invocation, id);
+        } catch (MooringException e) {
+          if (e.reason() != MooringException.Reason.UNAVAILABLE) {
+            throw e;
+          }
+          invocation.err().println("mooring: " + SafeText.of(String.valueOf(e.getMessage())));
+          pauseMs = RETRY_MS;
+        }
+      }
+      return true;
+    }
+
+    /** Returns the milliseconds until the next renewal. */
+    private long renew(RemoteCluster cluster, Invocation invocation, long id) {
+      Lease lease = await(cluster.client().leases().renew(id));
+      String text = "lease %s renewed with TTL(%ds)".formatted(lease, lease.ttl().toSeconds());
+      print(invocation, text, object(lease));
+      return lease.ttl().toMillis() / RENEWALS_PER_TTL;
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.mooring.cli.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmResponse;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.base.StartException;
+import io.mooring.cli.Terminal;
+import io.mooring.testing.TestCluster;
+import io.mooring.testing.Tools;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands member, move-leader, alarm and compact. They all go to the member a. */
+class AdminCommandsTest {
+
+  private final Terminal terminal = new Terminal();
+  private TestCluster cluster;
+
+  @BeforeEach
+  void prepare(@TempDir Path directory) {
+    cluster = new TestCluster(directory);
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private void startFirst(String... flags) {
+    cluster.start("a", flags);
+    terminal.environment(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + cluster.clientPort("a")));
+  }
+
+  private void assertRefused(String line, String... parts) {
+    assertThatThrownBy(() -> terminal.run(line)).hasMessageContainingAll(parts);
+  }
+
+  private static String freeUrl() {
+    return "http://127.0.0.1:" + Tools.freePort();
+  }
+
+  /** Adds a learner, starts it with the flags that the command prints, and promotes it. */
+  private void grow(String name) {
+    String url = freeUrl();
+    String printed = terminal.output("member add " + name + " --learner --peer-urls " + url);
+    assertRefused("member promote " + url, "has not caught up");
+    List<String> lines = printed.lines().filter(line -> line.startsWith("  --")).toList();
+    String flags = String.join(" ", lines).replace("\\", "") + " --listen-peer-urls " + url;
+    cluster.start(name, Stream.of(flags.strip().split(" +", -1)).toArray(String[]::new));
+    TestCluster.until(
+        () -> {
+          try {
+            return terminal.run("member promote " + name) == 0;
+          } catch (StartException lagging) {
+            return false;
+          }
+        });
+  }
+
+  @Test
+  @Tag("long")
+  void aClusterGrowsAndLosesAMemberByNames() {
+    startFirst("--strict-reconfig-check=true");
+    grow("b");
+    grow("c");
+    terminal.output("put k v");
+    assertThat(terminal.output("member hash").lines().skip(1)).hasSize(3);
+    terminal.output("move-leader b");
+    assertThat(cluster.status("b").getLeader()).isEqualTo(cluster.id("b"));
+    terminal.output("move-leader a");
+
+    cluster.stop("c");
+    assertThat(terminal.run("member hash")).isEqualTo(1);
+    assertRefused("member add c --peer-urls " + freeUrl(), "first run: mooring member remove");
+    assertRefused(
+        "member add d --command-timeout 3s --peer-urls " + freeUrl(),
+        "could lose its majority",
+        "mooring member remove c");
+    terminal.output("member remove c");
+
+    cluster.stop("b");
+    TestCluster.until(() -> cluster.status("a").getLeader() == 0);
+    assertThat(terminal.output("member list").lines().skip(1)).hasSize(2);
+    assertThat(terminal.err()).contains("may be old");
+  }
+
+  @Test
+  void aMemberThatHasNotStartedIsNamedByItsUrl() {
+    startFirst();
+    String first = freeUrl();
+    String second = freeUrl();
+    terminal.output("member add b --learner --peer-urls " + first);
+    assertRefused("member add c --learner --peer-urls " + second, "--max-learners");
+    assertRefused("member remove b", "there is no member b");
+    assertRefused("member remove a", "the only voter");
+    assertRefused("move-leader " + first, "mooring member promote");
+
+    terminal.output("member update " + first + " --peer-urls " + second);
+    assertThat(terminal.output("member list")).containsPattern("learner +unstarted +" + second);
+    terminal.output("member remove " + second);
+    assertThat(terminal.output("member list -w json")).hasLineCount(1).contains("\"name\":\"a\"");
+  }
+
+  @Test
+  void historyIsCompactedAndAnAlarmIsDisarmed() {
+    startFirst();
+    terminal.output("put k 1");
+    terminal.output("put k 2");
+    assertRefused("compact 9", "the current one is 3");
+    for (int again = 0; again < 2; again++) {
+      assertThat(terminal.output("compact current --physical")).isEqualTo("compacted revision 3\n");
+    }
+    assertRefused("get k --rev 2", "compacted");
+    assertRefused("compact 2", "already");
+
+    AlarmRequest raise =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setMemberID(cluster.id("a"))
+            .setAlarm(AlarmType.CORRUPT)
+            .build();
+    cluster
+        .client("a")
+        .call("etcdserverpb.Maintenance/Alarm", raise, AlarmResponse.getDefaultInstance())
+        .value();
+    assertThat(terminal.output("alarm list")).startsWith("CORRUPT of member a (");
+    assertThat(terminal.output("alarm disarm")).endsWith("is disarmed\n");
+    assertThat(terminal.output("alarm list")).isEmpty();
+    terminal.output("put k 3");
+  }
+}
