@@ -21,6 +21,7 @@ import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
 import io.mooring.dialect.DialectListener;
+import io.mooring.dialect.DialectServer;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
@@ -184,11 +185,20 @@ final class ClientApi {
         (name, listener) ->
             routers.put(
                 name, new HttpRouter(vertx, router -> guarded(router).route().handler(listener))));
+    Map<String, DialectServer> servers =
+        registry.dialectServers(loop, hub, own, readers, number == 0);
+    servers.forEach(
+        (name, server) ->
+            routers.put(
+                name, new HttpRouter(vertx, router -> guarded(router).route().handler(server))));
     return new ClientHandlers(
         grpc,
         new HttpRouter(vertx, router -> addRoutes(guarded(router), loop, grpc, hub, own)),
         routers,
-        () -> dialects.values().forEach(DialectListener::drain));
+        () -> {
+          dialects.values().forEach(DialectListener::drain);
+          servers.values().forEach(DialectServer::drain);
+        });
   }
 
   private Router guarded(Router router) {
@@ -205,9 +215,7 @@ final class ClientApi {
     }
     CatalogueService access = registry.catalogueService(hub, own);
     new CatalogueRoutes(
-            loop,
-            own.access(),
-            registry.logins(),
+            registry.pipeline(loop, own),
             core.config().catalogue().enabled(),
             () ->
                 registry.handlers(loop, access, readers, clusterParts().heldLeases(), grpc.calls()))
@@ -217,6 +225,7 @@ final class ClientApi {
       new Console(
               new Console.Parts(
                   loop, member, consensus, own, readers, traffic, clusterParts(), access, names),
+              registry.pipeline(loop, own),
               consoleFiles)
           .addTo(router);
     }

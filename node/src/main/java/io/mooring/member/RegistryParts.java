@@ -9,7 +9,9 @@ import io.mooring.config.DialectSettings;
 import io.mooring.console.HeldLeases;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectListener;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.DialectMeter;
+import io.mooring.dialect.DialectServer;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.eventloop.Loop;
@@ -26,6 +28,10 @@ import io.mooring.registry.api.CatalogueApi;
 import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.api.Controls;
 import io.mooring.registry.api.Registrations;
+import io.mooring.registry.leader.Duties;
+import io.mooring.registry.web.HttpPipeline;
+import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.WebApi;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.inquiry.Inquiries;
@@ -33,6 +39,7 @@ import io.mooring.watch.WatchHub;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -47,6 +54,10 @@ final class RegistryParts {
   private final ServiceFactory services;
   private final MemberCore core;
   private final Map<DialectSettings, Dialect.Server> dialects = new LinkedHashMap<>();
+  private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
+  private final MemoryBudget budget;
+  private final Duties duties;
+  private final HostResolver dialectResolver = HostResolver.ofSystem();
   private final DialectMeter requests = new DialectMeter();
 
   RegistryParts(
@@ -65,17 +76,27 @@ final class RegistryParts {
             () -> core.apply().view().members(),
             HostResolver.ofSystem()); // so that silent names of instances delay no peer
     this.logins = new PasswordLogins(core.raft(), logins.passwords());
+    this.budget = MemoryBudget.ofHeap(core.resources());
+    this.duties = new Duties(core.info().memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();
     RegistryVerticle.Cluster cluster =
         new RegistryVerticle.Cluster(
-            core.info().memberId(), core.raft(), core.raft().links(), inquiries);
+            core.info().memberId(), core.raft(), core.raft().links(), duties, inquiries);
     this.verticle =
         new RegistryVerticle(
             new RegistryVerticle.Parts(cluster, catalogue, policy, this::registrar, meter));
     CatalogueMetrics.register(core.metrics(), catalogue, streams::get);
     CatalogueMetrics.registerChecks(core.metrics(), meter);
-    core.config().dialects().forEach(one -> dialects.put(one, Dialect.named(one.name()).open(one)));
-    if (!dialects.isEmpty()) {
+    for (DialectSettings settings : core.config().dialects()) {
+      Dialect dialect = Dialect.named(settings.name());
+      Dialect.ApiFactory factory = dialect.open(new Dialect.Settings(settings, budget));
+      if (factory != null) {
+        apis.put(settings.name(), factory);
+      } else {
+        dialects.put(settings, Objects.requireNonNull(dialect.open(settings)));
+      }
+    }
+    if (!core.config().dialects().isEmpty()) {
       CatalogueMetrics.registerDialects(core.metrics(), requests);
     }
   }
@@ -84,8 +105,9 @@ final class RegistryParts {
     return verticle;
   }
 
-  PasswordLogins logins() {
-    return logins;
+  /** Returns what the APIs over HTTP share on a client loop. */
+  HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services own) {
+    return new HttpPipeline.Parts(loop, own.access(), logins, budget);
   }
 
   /** Creates what the catalogue's API needs on the loop of a hub. */
@@ -134,31 +156,55 @@ final class RegistryParts {
     Map<String, DialectListener> listeners = new HashMap<>();
     dialects.forEach(
         (settings, server) -> {
-          RegistryAccess access =
-              new RegistryAccess(
-                  settings.name(),
-                  loop,
-                  new RegistryAccess.Shared(
-                      core.info().memberId(),
-                      core.raft(),
-                      core.raft()::leaderlessNs,
-                      catalogue,
-                      policy,
-                      readers,
-                      core.loops().connections()::maxConnections),
-                  catalogueService(hub, own),
-                  registrar(loop),
-                  new StoreAccess(
-                      loop,
-                      core.raft(),
-                      own.access(),
-                      services.localClient(hub, own),
-                      own.lease()));
+          RegistryAccess access = access(settings.name(), loop, hub, own, readers);
           listeners.put(
               settings.name(),
               new DialectListener(
                   settings.name(), loop, server.onLoop(access, firstLoop), logins, requests));
         });
     return listeners;
+  }
+
+  /** Builds what serves the protocols of other registries on a client loop, by their names. */
+  Map<String, DialectServer> dialectServers(
+      VertxLoop loop,
+      WatchHub hub,
+      ServiceFactory.Services own,
+      ReaderPool readers,
+      boolean firstLoop) {
+    Map<String, DialectServer> servers = new HashMap<>();
+    apis.forEach(
+        (name, factory) -> {
+          DialectLoop.Shared shared =
+              new DialectLoop.Shared(
+                  catalogue, readers, dialectResolver, () -> duties.termOf(name));
+          DialectLoop ofDialect = new DialectLoop(loop, firstLoop, shared);
+          WebApi api = factory.create(access(name, loop, hub, own, readers), ofDialect);
+          servers.put(name, new DialectServer(name, ofDialect, api, pipeline(loop, own), requests));
+        });
+    return servers;
+  }
+
+  private RegistryAccess access(
+      String dialect,
+      VertxLoop loop,
+      WatchHub hub,
+      ServiceFactory.Services own,
+      ReaderPool readers) {
+    return new RegistryAccess(
+        dialect,
+        loop,
+        new RegistryAccess.Shared(
+            core.info().memberId(),
+            core.raft(),
+            core.raft()::leaderlessNs,
+            catalogue,
+            policy,
+            readers,
+            core.loops().connections()::maxConnections),
+        catalogueService(hub, own),
+        registrar(loop),
+        new StoreAccess(
+            loop, core.raft(), own.access(), services.localClient(hub, own), own.lease()));
   }
 }

@@ -52,6 +52,7 @@ final class ImportRules {
       console   dialect   registry.api
       registry.web
       health
+      registry.leader
       net.http   net.gateway   registry.dns
       net.grpc
       service
@@ -60,8 +61,9 @@ final class ImportRules {
       diagnostics   service.inquiry   service.leader   service.local
       service.call
       admission   auth   backup   background   watch
-      config   read
       catalogue
+      registry.json
+      config   read
       config.catalogue
       lease   snapshot
 

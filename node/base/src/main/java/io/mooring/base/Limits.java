@@ -231,7 +231,19 @@ public final class Limits {
   /** Body of a request in the protocol of another registry. */
   public static final int DIALECT_BODY_BYTES = 4 << 20;
 
-  /** Requests in such a protocol that wait for a change, on one member. */
+  /**
+   * Bodies, replies and cached encodings of the catalogue's API, the console and the dialects. A
+   * request that does not fit gets "too many requests".
+   */
+  public static final int HTTP_BYTES_HEAP_PART = 4;
+
+  /** The time for which a slow reader may hold a reply while other requests do not fit. */
+  public static final int SLOW_READER_SECONDS = 5;
+
+  /** Nesting of objects and arrays in a body for those APIs. */
+  public static final int JSON_DEPTH = 32;
+
+  /** Requests in the protocol of another registry that wait for a change, on one member. */
   public static final int DIALECT_WAITING = 20_000;
 
   /**

@@ -5,44 +5,70 @@ import io.mooring.api.error.WireError;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
-import io.mooring.registry.web.WebApi;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpErrors;
+import io.mooring.registry.web.HttpPipeline;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.JsonApi;
+import io.mooring.registry.web.RouteTable;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The routes below {@code /console/api/} of one client loop. */
-final class ApiRoutes extends WebApi {
+final class ApiRoutes extends JsonApi {
+
+  static final String PREFIX = Console.PATH + "api/";
 
   /** Enough for two keys of the largest default size, in base64. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  private static final WireError TOO_LARGE =
-      error(Code.INVALID_ARGUMENT, "the request is too large");
-
-  ApiRoutes(Console.Parts parts) {
-    super("console", parts.loop(), parts.access(), MAX_BODY_BYTES, TOO_LARGE);
+  ApiRoutes(HttpPipeline.Parts pipeline) {
+    super("console", pipeline);
   }
 
-  /** Adds a route that only reads; see {@link #add}. */
+  /**
+   * Adds a route that only reads.
+   *
+   * @param need the least that the caller must have while users are on
+   */
   void get(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
-    add("GET " + path, need, call -> handler.apply(call).map(JsonObject::toBuffer));
+    add("GET", path, call -> handler.apply(call).map(this::ok)).needs(need);
   }
 
-  /** Adds a route that changes something, or whose arguments need a body; see {@link #add}. */
+  /** Like {@link #get}, for a route that changes something, or whose arguments need a body. */
   void post(String path, Need need, Function<ApiCall, Future<JsonObject>> handler) {
-    add("POST " + path, need, call -> handler.apply(call).map(JsonObject::toBuffer));
+    add("POST", path, call -> handler.apply(call).map(this::ok)).body(MAX_BODY_BYTES).needs(need);
+  }
+
+  /** Adds a route that anyone may call, and whose reply need not be JSON. */
+  RouteTable.Route add(String method, String path, Function<ApiCall, Future<HttpReply>> handler) {
+    return routes().add(method, PREFIX + path, exchange -> handler.apply(callOf(exchange)));
+  }
+
+  private static ApiCall callOf(Exchange exchange) {
+    JsonObject body = exchange.body().length() == 0 ? new JsonObject() : bodyOf(exchange);
+    return new ApiCall(exchange, Arguments.lenient(body, queryOf(exchange)));
+  }
+
+  private HttpReply ok(JsonObject json) {
+    return reply(200, json.toBuffer());
   }
 
   @Override
-  protected void refuseUnknown(HttpServerRequest request) {
-    String text = "no such route; the console has " + String.join(", ", routes());
-    refuse(request.response(), error(Code.NOT_FOUND, text));
+  public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
+    String known =
+        routes().all().stream()
+            .map(route -> route.method() + " " + route.pattern().substring(PREFIX.length()))
+            .sorted()
+            .collect(Collectors.joining(", "));
+    return refusal(HttpErrors.of(Code.NOT_FOUND, "no such route; the console has " + known));
   }
 
   @Override
-  protected Arguments arguments(HttpServerRequest request, Buffer body) {
-    return Arguments.lenient(request, body);
+  public WireError tooLarge(int maxBytes) {
+    return HttpErrors.of(Code.INVALID_ARGUMENT, "the request is too large");
   }
 }

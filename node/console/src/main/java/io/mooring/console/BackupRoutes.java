@@ -10,6 +10,7 @@ import io.mooring.machine.auth.Access.Need;
 import io.mooring.net.grpc.StatusMapper;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.registry.web.ApiCall;
+import io.mooring.registry.web.HttpReply;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.ReplyStream;
@@ -18,7 +19,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The download of a backup: a user with the role root gets a {@link BackupTickets ticket}, and the
@@ -54,10 +54,10 @@ final class BackupRoutes {
                         "ticket",
                         tickets.issue(call.context().credentials(), parts.loop().nowNs()))));
     // A link carries no token. The service checks the user of the ticket.
-    api.add("GET backup", Need.NOTHING, call -> download(api, call));
+    api.add("GET", "backup", call -> download(api, call));
   }
 
-  private Future<@Nullable Buffer> download(ApiRoutes api, ApiCall call) {
+  private Future<HttpReply> download(ApiRoutes api, ApiCall call) {
     Credentials credentials =
         tickets.redeem(call.arguments().required("ticket"), parts.loop().nowNs());
     if (credentials == null) {
@@ -71,8 +71,8 @@ final class BackupRoutes {
         .snapshot(
             new CallContext(parts.loop(), CallContext.NO_DEADLINE, credentials, false),
             SnapshotRequest.getDefaultInstance(),
-            new Download(api, call.routing().response(), name));
-    return Future.succeededFuture();
+            new Download(api, call.exchange().routing().response(), name));
+    return Future.succeededFuture(HttpReply.WRITTEN_BY_ROUTE);
   }
 
   /** Writes the blobs of the messages as one response. */

@@ -6,6 +6,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
+import io.mooring.registry.web.HttpPipeline;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.call.AccessControl;
 import io.vertx.core.http.HttpHeaders;
@@ -19,8 +20,6 @@ public final class Console {
 
   /** The path of the first page. */
   public static final String PATH = "/console/";
-
-  private static final String API = PATH + "api/";
 
   /**
    * What the routes of one client loop work with.
@@ -45,6 +44,7 @@ public final class Console {
   }
 
   private final Parts parts;
+  private final HttpPipeline.Parts pipeline;
   private final Assets assets;
   private @Nullable ApiRoutes api;
 
@@ -53,8 +53,9 @@ public final class Console {
    *
    * @param assets shared by the loops of a member
    */
-  public Console(Parts parts, Assets assets) {
+  public Console(Parts parts, HttpPipeline.Parts pipeline, Assets assets) {
     this.parts = parts;
+    this.pipeline = pipeline;
     this.assets = assets;
   }
 
@@ -66,7 +67,7 @@ public final class Console {
   }
 
   private ApiRoutes routes() {
-    ApiRoutes routes = new ApiRoutes(parts);
+    ApiRoutes routes = new ApiRoutes(pipeline);
     new SessionRoutes(parts).addTo(routes);
     new MemberRoutes(parts).addTo(routes);
     new LeaderRoutes(parts).addTo(routes);
@@ -88,11 +89,11 @@ public final class Console {
     response
         .putHeader("Cross-Origin-Resource-Policy", "same-origin")
         .putHeader("X-Content-Type-Options", "nosniff");
-    if (path.startsWith(API)) {
+    if (path.startsWith(ApiRoutes.PREFIX)) {
       if (api == null) {
         api = routes();
       }
-      api.handle(context, path.substring(API.length()));
+      api.handle(context);
     } else if (path.startsWith(PATH)) {
       assets.serve(context, parts.loop(), path.substring(PATH.length()));
     } else if (PATH.equals(path + "/")) {

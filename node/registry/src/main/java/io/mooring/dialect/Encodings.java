@@ -1,61 +1,100 @@
 package io.mooring.dialect;
 
+import io.mooring.registry.web.BoundedCache;
+import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
-import java.lang.ref.SoftReference;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the newest encoding of each part of a list, so that a change costs only the encoding of its
- * service. An entry is used only for the version that it was made from, so it delays nothing. The
- * heap takes entries back when it runs short. Any thread.
+ * service. An entry is used only for the version that it was made from, so it delays nothing.
+ *
+ * <p>Entries live in the cache of the member's {@link MemoryBudget}, and count with their keys and
+ * versions. These are texts, numbers, or records and lists of them: they are compared with {@code
+ * equals}, and their size is estimated from {@code toString}. Any thread.
  */
 public final class Encodings<V> {
 
-  private static final int MAX_ENTRIES = 50_000;
+  /** A character of a text takes up to two bytes, and a boxed number about four for each digit. */
+  private static final int BYTES_PER_CHAR = 4;
 
-  private record Entry<V>(String version, SoftReference<CompletableFuture<V>> value) {}
+  private record Key(Encodings<?> owner, Object key) {}
 
-  private final Map<String, Entry<V>> entries = new ConcurrentHashMap<>();
+  private record Entry<V>(Object version, CompletableFuture<V> value) {}
 
-  private @Nullable CompletableFuture<V> find(String key, String version) {
-    Entry<V> entry = entries.get(key);
-    CompletableFuture<V> value =
-        entry != null && entry.version.equals(version) ? entry.value.get() : null;
-    return value == null || value.isCompletedExceptionally() ? null : value;
+  private final BoundedCache cache;
+  private final ToLongFunction<V> sizeBytes;
+
+  /**
+   * Creates an empty table.
+   *
+   * @param sizeBytes returns the heap that an encoding holds
+   */
+  public Encodings(MemoryBudget budget, ToLongFunction<V> sizeBytes) {
+    this.cache = budget.cache();
+    this.sizeBytes = sizeBytes;
   }
 
-  private void keep(String key, String version, CompletableFuture<V> value) {
-    if (entries.size() >= MAX_ENTRIES) {
-      entries.clear(); // callers choose some keys, and services vanish
+  /** For a dialect that has no budget yet. */
+  public Encodings() {
+    this(new MemoryBudget(64 << 20), any -> 512);
+  }
+
+  /** For a dialect that has no {@link DialectLoop} yet. */
+  public Future<V> get(RegistryAccess registry, String key, String version, Supplier<V> encode) {
+    CompletableFuture<V> cached = find(key, version);
+    if (cached == null) {
+      Future<V> made = registry.offLoop(encode);
+      put(key, version, made.toCompletionStage().toCompletableFuture());
+      return made;
     }
-    entries.put(key, new Entry<>(version, new SoftReference<>(value)));
+    return cached.isDone()
+        ? Future.succeededFuture(cached.join())
+        : Future.fromCompletionStage(cached, registry.loop().context());
   }
 
   /** Returns an encoding, and makes it on this thread if need be. Not for an event loop. */
-  public V get(String key, String version, Supplier<V> encode) {
-    CompletableFuture<V> kept = find(key, version);
-    if (kept != null && kept.isDone()) {
-      return kept.join();
+  public V get(Object key, Object version, Supplier<V> encode) {
+    CompletableFuture<V> cached = find(key, version);
+    if (cached != null && cached.isDone()) {
+      return cached.join();
     }
     V made = encode.get();
-    keep(key, version, CompletableFuture.completedFuture(made));
+    put(key, version, CompletableFuture.completedFuture(made));
     return made;
   }
 
   /** Returns an encoding on a loop. It is made elsewhere, once for all who ask meanwhile. */
-  public Future<V> get(RegistryAccess registry, String key, String version, Supplier<V> encode) {
-    CompletableFuture<V> kept = find(key, version);
-    if (kept == null) {
-      Future<V> made = registry.offLoop(encode);
-      keep(key, version, made.toCompletionStage().toCompletableFuture());
+  public Future<V> get(DialectLoop loop, Object key, Object version, Supplier<V> encode) {
+    CompletableFuture<V> cached = find(key, version);
+    if (cached == null) {
+      Future<V> made = loop.offLoop(encode);
+      put(key, version, made.toCompletionStage().toCompletableFuture());
       return made;
     }
-    return kept.isDone()
-        ? Future.succeededFuture(kept.join())
-        : Future.fromCompletionStage(kept, registry.loop().context());
+    return cached.isDone() && !cached.isCompletedExceptionally()
+        ? Future.succeededFuture(cached.join())
+        : Future.fromCompletionStage(cached, loop.context());
+  }
+
+  @SuppressWarnings("unchecked") // only this object puts entries under keys that name it
+  private @Nullable CompletableFuture<V> find(Object key, Object version) {
+    Entry<V> entry = (Entry<V>) cache.get(new Key(this, key));
+    boolean usable =
+        entry != null && entry.version.equals(version) && !entry.value.isCompletedExceptionally();
+    return entry != null && usable ? entry.value : null;
+  }
+
+  private void put(Object key, Object version, CompletableFuture<V> value) {
+    Key owned = new Key(this, key);
+    Entry<V> entry = new Entry<>(version, value);
+    long keyBytes = (long) BYTES_PER_CHAR * (key.toString().length() + version.toString().length());
+    cache.put(owned, entry, keyBytes);
+    var unused =
+        value.thenAccept(
+            made -> cache.resize(owned, entry, keyBytes + sizeBytes.applyAsLong(made)));
   }
 }

@@ -1,10 +1,10 @@
 package io.mooring.health;
 
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.HealthCheck;
-import io.mooring.catalogue.History;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
@@ -67,13 +67,12 @@ final class CheckSchedule {
   private final TreeSet<Task> waiting =
       new TreeSet<>(Comparator.comparingLong(Task::dueNs).thenComparingLong(task -> task.number));
 
-  /** The number of the next change in the catalogue's history; negative before the first view. */
-  private long nextChange = -1;
-
+  private final CatalogueCursor cursor;
   private long nextNumber;
 
   /** Creates an empty schedule, which has probes only if this member may make any. */
-  CheckSchedule(boolean probing, RandomGenerator random) {
+  CheckSchedule(CatalogueCursor cursor, boolean probing, RandomGenerator random) {
+    this.cursor = cursor;
     this.probing = probing;
     this.random = random;
   }
@@ -99,23 +98,24 @@ final class CheckSchedule {
   }
 
   /** Catches up with the catalogue. */
-  void follow(CatalogueView view, long nowNs) {
-    History history = view.history();
-    if (!view.loaded()) {
-      return;
-    }
+  void follow(long nowNs) {
     Set<InstanceName> changed = new HashSet<>();
-    if (nextChange < history.start()) {
-      changed.addAll(tasks.keySet());
-      addChecked(view, changed);
-    }
-    for (long number = Math.max(nextChange, history.start()); number < history.end(); number++) {
-      Change change = history.get(number);
-      if (isConcerned(change)) {
-        changed.add(new InstanceName(change.service(), change.instance().id()));
-      }
-    }
-    nextChange = history.end();
+    CatalogueView view =
+        cursor.deliver(
+            new CatalogueCursor.Follower() {
+              @Override
+              public void reset(CatalogueView whole) {
+                changed.addAll(tasks.keySet());
+                addChecked(whole, changed);
+              }
+
+              @Override
+              public void changed(Change change) {
+                if (isConcerned(change)) {
+                  changed.add(new InstanceName(change.service(), change.instance().id()));
+                }
+              }
+            });
     changed.forEach(name -> update(name, view.instance(name), nowNs));
   }
 

@@ -2,20 +2,20 @@ package io.mooring.health;
 
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
-import io.mooring.catalogue.History;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.eventloop.Loop;
-import io.mooring.raft.RaftStatus;
+import io.mooring.registry.leader.Duties;
+import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The status is in the instance's key, and only a result changes it. So a restart or a new
  * leader changes nothing. Without checks it has no timer. Confined to one loop.
  */
-final class HealthChecker {
+final class HealthChecker implements LeaderTask.Duty {
 
   /** Of the failures of a check that is critical already. */
   private static final int SECOND_OPINION_EVERY = 3;
@@ -43,7 +43,6 @@ final class HealthChecker {
   private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Loop loop;
-  private final RegistryVerticle.Cluster cluster;
   private final Catalogue catalogue;
   private final InstanceRegistrar registrar;
   private final ProbePolicy policy;
@@ -51,85 +50,42 @@ final class HealthChecker {
   private final Witnesses witnesses;
   private final CheckSchedule schedule;
   private final CheckMeter meter;
-  private final AtomicBoolean woken = new AtomicBoolean();
+  private final CatalogueCursor cursor;
+  private final LeaderTask leadership;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
-  private Loop.@Nullable Timer timer;
   private int running;
-  private long ledTerm;
   private long skippedNs;
-  private boolean stopped;
-
-  /** The number of the next change in the catalogue's history. Of the catalogue's thread. */
-  private long nextChange = -1;
 
   HealthChecker(
       Loop loop, RegistryVerticle.Parts parts, InstanceRegistrar registrar, Prober prober) {
     this.loop = loop;
-    this.cluster = parts.cluster();
+    RegistryVerticle.Cluster cluster = parts.cluster();
     this.catalogue = parts.catalogue();
     this.registrar = registrar;
     this.policy = parts.policy();
     this.prober = prober;
     this.witnesses = new Witnesses(cluster, registrar);
-    this.schedule = new CheckSchedule(!policy.isOff(), new SplittableRandom(cluster.memberId()));
+    this.cursor = new CatalogueCursor(catalogue);
+    this.leadership =
+        new LeaderTask(loop, () -> cluster.duties().termOf(Duties.PROBES), this::periodNs, this);
+    this.schedule =
+        new CheckSchedule(cursor, !policy.isOff(), new SplittableRandom(cluster.memberId()));
     this.meter = parts.meter();
   }
 
-  void start() {
-    catalogue.addListener(this::published);
-    tick();
+  /** Begins to follow the checks. Changes without checks do not wake its loop. */
+  void open() {
+    cursor.onRelevantChange(loop, CheckSchedule::isConcerned, this::wake);
+    wake();
   }
 
-  void stop() {
-    stopped = true;
-  }
-
-  /** On the catalogue's thread, so that changes without checks wake nobody. */
-  private void published() {
-    History history = catalogue.view().history();
-    boolean concerned = nextChange < history.start();
-    for (long number = nextChange; !concerned && number < history.end(); number++) {
-      concerned = CheckSchedule.isConcerned(history.get(number));
-    }
-    nextChange = history.end();
-    if (concerned) {
-      wake();
-    }
+  void close() {
+    cursor.pause();
+    leadership.close();
   }
 
   private void wake() {
-    if (woken.compareAndSet(false, true)) {
-      loop.execute(this::tick);
-    }
-  }
-
-  private long nowNs() {
-    return loop.nowNs() + skippedNs;
-  }
-
-  private void tick() {
-    woken.set(false);
-    if (timer != null) {
-      timer.cancel();
-      timer = null;
-    }
-    if (stopped) {
-      return;
-    }
-    long nowNs = nowNs();
-    boolean leads = leads(nowNs);
-    schedule.follow(catalogue.view(), nowNs);
-    CheckSchedule.Task next = leads ? schedule.first() : null;
-    for (;
-        next != null && next.dueNs() <= nowNs && running < Limits.PROBES;
-        next = schedule.first()) {
-      begin(next);
-    }
-    meter.delayNs = next == null ? 0 : Math.max(0, nowNs - next.dueNs());
-    if (!schedule.isEmpty()) {
-      boolean soon = next != null && next.dueNs() - nowNs < IDLE_NS;
-      timer = loop.alignedTimer(soon ? TICK_NS : IDLE_NS, this::tick);
-    }
+    leadership.wake();
     if (running == 0) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
       awaitingIdle.clear();
@@ -137,14 +93,42 @@ final class HealthChecker {
     }
   }
 
-  private boolean leads(long nowNs) {
-    RaftStatus status = cluster.consensus().status();
-    boolean leads = status.leaderId() == cluster.memberId();
-    if (leads && status.term() != ledTerm) {
-      ledTerm = status.term();
-      schedule.restart(nowNs);
+  private long nowNs() {
+    return loop.nowNs() + skippedNs;
+  }
+
+  @Override
+  public void start() {
+    schedule.restart(nowNs());
+  }
+
+  @Override
+  public Future<?> tick() {
+    long nowNs = nowNs();
+    schedule.follow(nowNs);
+    CheckSchedule.Task next = schedule.first();
+    while (next != null && next.dueNs() <= nowNs && running < Limits.PROBES) {
+      begin(next);
+      next = schedule.first();
     }
-    return leads;
+    meter.delayNs = next == null ? 0 : Math.max(0, nowNs - next.dueNs());
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public void stop() {
+    meter.delayNs = 0;
+  }
+
+  @Override
+  public boolean isIdle() {
+    schedule.follow(nowNs()); // also on a follower, which may have to take over
+    return schedule.isEmpty();
+  }
+
+  private long periodNs() {
+    CheckSchedule.Task next = leadership.isOnDuty() ? schedule.first() : null;
+    return next != null && next.dueNs() - nowNs() < IDLE_NS ? TICK_NS : IDLE_NS;
   }
 
   private void begin(CheckSchedule.Task task) {
@@ -163,7 +147,7 @@ final class HealthChecker {
               running--;
               schedule.finish(task, nowNs());
               if (!awaitingIdle.isEmpty()) {
-                wake();
+                loop.execute(this::wake);
               }
             });
   }
@@ -267,7 +251,7 @@ final class HealthChecker {
             .onComplete(
                 current -> {
                   awaitingIdle.add(idle);
-                  tick();
+                  wake();
                 });
     return idle.future();
   }

@@ -13,6 +13,7 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.auth.Access;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
+import io.mooring.registry.leader.Duties;
 import io.mooring.service.inquiry.Inquiries;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -30,7 +31,11 @@ public final class RegistryVerticle extends VerticleBase {
 
   /** This member among the others. */
   public record Cluster(
-      long memberId, Consensus consensus, MemberLinks links, Supplier<Inquiries> inquiries) {}
+      long memberId,
+      Consensus consensus,
+      MemberLinks links,
+      Duties duties,
+      Supplier<Inquiries> inquiries) {}
 
   /**
    * What it works with.
@@ -68,7 +73,7 @@ public final class RegistryVerticle extends VerticleBase {
             new HealthChecker(loop, parts, registrar, prober),
             prober);
     all.reconciler.start();
-    all.checker.start();
+    all.checker.open();
     started = all;
     return Future.succeededFuture();
   }
@@ -78,7 +83,7 @@ public final class RegistryVerticle extends VerticleBase {
     Started all = started;
     started = null;
     if (all != null) {
-      all.checker.stop();
+      all.checker.close();
     }
     return Future.succeededFuture();
   }

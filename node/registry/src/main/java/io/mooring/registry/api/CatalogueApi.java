@@ -3,6 +3,7 @@ package io.mooring.registry.api;
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;
@@ -20,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -51,10 +51,9 @@ public final class CatalogueApi {
   private final CatalogueService service;
   private final Set<ChangeStream> streams = new HashSet<>();
 
-  /** Whether the catalogue's thread is to wake this loop for its next view. */
-  private final AtomicBoolean wakeWanted = new AtomicBoolean();
+  /** Wakes this loop while it has streams, each of which has a place of its own. */
+  private final CatalogueCursor changes;
 
-  private boolean listening;
   private boolean stopping;
 
   /**
@@ -67,6 +66,9 @@ public final class CatalogueApi {
     this.shared = shared;
     this.catalogue = shared.catalogue();
     this.service = service;
+    this.changes = new CatalogueCursor(catalogue);
+    changes.pause();
+    changes.onChange(loop, 0, () -> streams.forEach(ChangeStream::schedule));
     calls.whenDraining(this::stop);
   }
 
@@ -184,17 +186,16 @@ public final class CatalogueApi {
       shared.streams().decrementAndGet();
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
-    if (!listening) {
-      listening = true;
-      catalogue.addListener(this::published);
-    }
     streams.add(stream);
-    wakeWanted.set(true);
+    changes.resume();
     routing.addEndHandler(
         ended -> {
           if (streams.remove(stream)) {
             stream.close();
             shared.streams().decrementAndGet();
+          }
+          if (streams.isEmpty()) {
+            changes.pause();
           }
         });
   }
@@ -203,16 +204,5 @@ public final class CatalogueApi {
   private void stop() {
     stopping = true;
     List.copyOf(streams).forEach(stream -> stream.end(EtcdError.STOPPED));
-  }
-
-  /** On the catalogue's thread. */
-  private void published() {
-    if (wakeWanted.compareAndSet(true, false)) {
-      loop.execute(
-          () -> {
-            wakeWanted.set(!streams.isEmpty());
-            streams.forEach(ChangeStream::schedule);
-          });
-    }
   }
 }

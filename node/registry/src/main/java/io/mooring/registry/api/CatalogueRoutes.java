@@ -1,25 +1,24 @@
 package io.mooring.registry.api;
 
 import io.mooring.api.error.Code;
-import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
-import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.gateway.JsonErrors;
-import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
-import io.mooring.registry.web.WebApi;
-import io.mooring.service.call.AccessControl;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpErrors;
+import io.mooring.registry.web.HttpPipeline;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.JsonApi;
+import io.mooring.registry.web.Login;
+import io.mooring.registry.web.RouteTable;
 import io.mooring.service.call.CallContext;
-import io.mooring.service.call.Credentials;
-import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Set;
@@ -28,15 +27,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes of the catalogue's API, their arguments and their statuses. One for each loop. */
-public final class CatalogueRoutes extends WebApi {
+public final class CatalogueRoutes extends JsonApi {
 
   private static final String PREFIX = "/catalogue/v1/";
   private static final int MAX_BODY_BYTES = 8 << 10;
 
   private static final WireError TOO_LARGE =
-      error(Code.INVALID_ARGUMENT, "the body has more than " + MAX_BODY_BYTES + " bytes");
+      HttpErrors.of(Code.INVALID_ARGUMENT, "the body has more than " + MAX_BODY_BYTES + " bytes");
   private static final WireError NOT_JSON =
-      error(Code.INVALID_ARGUMENT, "a POST needs Content-Type: application/json");
+      HttpErrors.of(Code.INVALID_ARGUMENT, "a POST needs Content-Type: application/json");
 
   private static final Set<String> NO_STRINGS = Set.of("endpoints", "weight", "metadata", "checks");
 
@@ -66,22 +65,19 @@ public final class CatalogueRoutes extends WebApi {
 
     final String method;
     final String path;
-    private final String arguments;
+
+    /** The names of its arguments. */
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+    final List<String> arguments;
 
     Route(String method, String name, String arguments) {
       this.method = method;
       this.path = PREFIX + name;
-      this.arguments = arguments;
-    }
-
-    static Stream<Route> at(String path) {
-      return Stream.of(values()).filter(route -> route.path.equals(path));
+      this.arguments = List.of(arguments.split(" "));
     }
   }
 
   private final boolean enabled;
-  private final Loop loop;
-  private final PasswordLogins logins;
   private final Supplier<Handlers> newHandlers;
   private @Nullable Handlers handlers;
 
@@ -92,32 +88,49 @@ public final class CatalogueRoutes extends WebApi {
    * @param newHandlers called at the first request, so that a start loads none of it
    */
   public CatalogueRoutes(
-      Loop loop,
-      AccessControl access,
-      PasswordLogins logins,
-      boolean enabled,
-      Supplier<Handlers> newHandlers) {
-    super("catalogue", loop, access, MAX_BODY_BYTES, TOO_LARGE);
+      HttpPipeline.Parts pipeline, boolean enabled, Supplier<Handlers> newHandlers) {
+    super("catalogue", pipeline);
     this.enabled = enabled;
-    this.loop = loop;
-    this.logins = logins;
     this.newHandlers = newHandlers;
   }
 
   /** Adds all paths below {@code /catalogue/v1/}. */
   public void addTo(Router router) {
     if (enabled) {
-      for (Route route : Route.values()) {
-        add(route.method + " " + route.path, Access.Need.USER, call -> serve(route, call));
-      }
+      Stream.of(Route.values()).forEach(this::add);
     }
-    router
-        .route(PREFIX + "*")
-        .useNormalizedPath(false)
-        .handler(routing -> handle(routing, routing.request().path()));
+    router.route(PREFIX + "*").useNormalizedPath(false).handler(this::handle);
   }
 
-  private Future<@Nullable Buffer> serve(Route route, ApiCall call) {
+  private void add(Route route) {
+    RouteTable.Route added =
+        routes().add(route.method, route.path, exchange -> serve(route, exchange));
+    added.needs(Access.Need.USER);
+    if (route.method.equals("POST")) {
+      added.body(MAX_BODY_BYTES);
+    }
+  }
+
+  private Future<HttpReply> serve(Route route, Exchange exchange) {
+    ApiCall call = new ApiCall(exchange, argumentsOf(route, exchange));
+    return run(route, call)
+        .map(json -> json == null ? HttpReply.WRITTEN_BY_ROUTE : reply(200, json));
+  }
+
+  private static Arguments argumentsOf(Route route, Exchange exchange) {
+    if (!route.method.equals("POST")) {
+      return Arguments.ofQuery(queryOf(exchange), route.arguments);
+    }
+    // No form can send this type, whatever headers an old browser leaves out.
+    String type = exchange.header("Content-Type").split(";", 2)[0].strip();
+    if (!type.equalsIgnoreCase(HttpReply.JSON)) {
+      throw NOT_JSON.exception();
+    }
+    return Arguments.ofJson(bodyOf(exchange), route.arguments, NO_STRINGS);
+  }
+
+  /** Completes with the JSON of the reply, or with null when a stream has begun. */
+  private Future<@Nullable Buffer> run(Route route, ApiCall call) {
     if (handlers == null) {
       handlers = newHandlers.get();
     }
@@ -128,7 +141,7 @@ public final class CatalogueRoutes extends WebApi {
       case SERVICES -> api.list(context, arguments, Lists::services);
       case INSTANCES -> api.instances(context, arguments);
       case CHANGES -> api.list(context, arguments, Lists::changes);
-      case WATCH -> api.watch(context, arguments, call.routing()).mapEmpty();
+      case WATCH -> api.watch(context, arguments, call.exchange().routing()).mapEmpty();
       case CONTROLS -> api.list(context, arguments, Lists::controls);
       case SKIPPED -> api.list(context, arguments, Lists::skipped);
       case PREFIXES -> api.prefixes(context);
@@ -147,69 +160,43 @@ public final class CatalogueRoutes extends WebApi {
 
   /** Behind a proxy, the password in a request of the console is the proxy's. */
   @Override
-  protected Future<Credentials> credentials(HttpServerRequest request, long deadlineNs) {
-    String login = PasswordLogins.ofBasic(request.getHeader(HttpHeaders.AUTHORIZATION));
-    return login == null
-            || request.getHeader(BrowserGuard.CONSOLE_HEADER) != null
-            || CallMetadata.of(request::getHeader).token() != null
-        ? super.credentials(request, deadlineNs)
-        : logins.check(loop, deadlineNs, login);
+  public Login login(HttpServerRequest request) {
+    Login token = super.login(request);
+    return token.isNone() && request.getHeader(BrowserGuard.CONSOLE_HEADER) == null
+        ? Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION))
+        : token;
   }
 
   @Override
-  protected Arguments arguments(HttpServerRequest request, Buffer body) {
-    String method = request.method().name();
-    Route route =
-        Route.at(request.path()).filter(it -> it.method.equals(method)).findAny().orElseThrow();
-    List<String> known = List.of(route.arguments.split(" "));
-    if (!method.equals("POST")) {
-      return Arguments.ofQuery(request.uri(), known);
-    }
-    // No form can send this type, whatever headers an old browser leaves out.
-    String type = request.getHeader(HttpHeaders.CONTENT_TYPE);
-    if (type == null || !type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
-      throw NOT_JSON.exception();
-    }
-    return Arguments.ofBody(body, known, NO_STRINGS);
-  }
-
-  @Override
-  protected void refuseUnknown(HttpServerRequest request) {
-    HttpServerResponse response = request.response();
-    String allowed = String.join(", ", Route.at(request.path()).map(it -> it.method).toList());
+  public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     if (!enabled) {
-      refuse(response, error(Code.NOT_FOUND, "the catalogue is off; see --catalogue"));
-    } else if (allowed.isEmpty()) {
-      List<String> paths = Stream.of(Route.values()).map(it -> it.path).distinct().toList();
-      refuse(response, error(Code.NOT_FOUND, "the paths are " + String.join(", ", paths)));
-    } else {
-      response.putHeader(HttpHeaders.ALLOW, allowed);
-      respond(
-          response,
-          405,
-          JsonErrors.ofUnary(error(Code.UNIMPLEMENTED, "this path takes " + allowed)));
+      return refusal(HttpErrors.of(Code.NOT_FOUND, "the catalogue is off; see --catalogue"));
     }
+    if (allowedMethods.isEmpty()) {
+      List<String> paths = Stream.of(Route.values()).map(it -> it.path).distinct().toList();
+      return refusal(HttpErrors.of(Code.NOT_FOUND, "the paths are " + String.join(", ", paths)));
+    }
+    String allowed = String.join(", ", allowedMethods);
+    WireError wrongMethod = HttpErrors.of(Code.UNIMPLEMENTED, "this path takes " + allowed);
+    return reply(405, JsonErrors.ofUnary(wrongMethod)).with("Allow", allowed);
   }
 
   @Override
-  public void refuse(HttpServerResponse response, WireError error) {
-    respond(response, statusOf(error), JsonErrors.ofUnary(error));
+  public WireError tooLarge(int maxBytes) {
+    return TOO_LARGE;
   }
 
-  private static int statusOf(WireError error) {
-    if (error == EtcdError.USER_EMPTY
-        || error == EtcdError.AUTH_FAILED
-        || error == EtcdError.OLD_AUTH_REVISION) {
-      return 401; // etcd calls these invalid arguments, but a client must know to log in
-    }
+  @Override
+  protected int statusOf(WireError error) {
     if (error.equals(TOO_LARGE)) {
       return 413;
     }
-    return error.equals(NOT_JSON) ? 415 : JsonErrors.httpStatus(error.code());
+    return error.equals(NOT_JSON) ? 415 : HttpErrors.status(error);
   }
 
+  /** The line break is for a terminal. */
   @Override
-  protected void respond(HttpServerResponse response, int status, Buffer json) {
-    super.respond(response, status, json.appendByte((byte) '\n'));
+  protected HttpReply reply(int status, Buffer json) {
+    return super.reply(status, json.appendByte((byte) '\n'));
   }
 }

@@ -2,10 +2,10 @@ package io.mooring.registry.api;
 
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.History;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.control.CatalogueService;
@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One response of {@code GET watch}. It keeps only its place in the catalogue's {@link History}, so
- * a client that does not read costs no memory. Confined to its client loop.
+ * One response of {@code GET watch}. It keeps only a {@link CatalogueCursor}, so a client that does
+ * not read costs no memory. Confined to its client loop.
  */
 final class ChangeStream {
 
@@ -35,7 +35,6 @@ final class ChangeStream {
   private static final int TURN_BYTES = 32 << 10;
 
   private final Loop loop;
-  private final CatalogueReader catalogue;
   private final CatalogueService access;
   private final HttpServerResponse response;
   private final Arguments arguments;
@@ -44,8 +43,8 @@ final class ChangeStream {
   private final long wantedAfter;
   private final long wantedCluster;
 
+  private final CatalogueCursor cursor;
   private Reader reader;
-  private long nextChange;
 
   /** The client is at this revision, although the catalogue has had no change since its own. */
   private long knownUpTo;
@@ -64,7 +63,7 @@ final class ChangeStream {
       Arguments arguments,
       HttpServerResponse response) {
     this.loop = loop;
-    this.catalogue = catalogue;
+    this.cursor = new CatalogueCursor(catalogue);
     this.access = access;
     this.reader = reader;
     this.arguments = arguments;
@@ -92,17 +91,15 @@ final class ChangeStream {
         .putHeader(HttpHeaders.CONTENT_TYPE, "application/x-ndjson")
         .putHeader("X-Accel-Buffering", "no") // or nginx holds the lines back
         .drainHandler(drained -> schedule());
-    History history = view.history();
     long after = wantedAfter < 0 ? view.revision() : wantedAfter;
     Buffer lines = Buffer.buffer();
     JsonObject first = mark("progress", view).put("revision", after);
     append(lines, CatalogueJson.withCluster(first, wantedCluster));
-    if (!continuesHistory || after < history.completeAfter()) {
-      append(lines, mark("reset", view));
-      nextChange = history.end();
-    } else {
-      nextChange = history.firstAfter(after);
+    if (continuesHistory && cursor.seekAfter(view, after)) {
       knownUpTo = after > view.revision() ? after : 0;
+    } else {
+      append(lines, mark("reset", view));
+      cursor.skipTo(view);
     }
     response.write(lines);
     planProgress();
@@ -139,10 +136,9 @@ final class ChangeStream {
       end(refused.error());
       return;
     }
-    CatalogueView view = catalogue.view();
     Buffer lines = Buffer.buffer();
-    appendChanges(view, lines);
-    if (nextChange < view.history().end()) {
+    CatalogueView view = cursor.deliver(new Turn(lines));
+    if (!cursor.isAt(view)) {
       schedule();
     } else if (progressDue) {
       progressDue = false;
@@ -153,20 +149,34 @@ final class ChangeStream {
     }
   }
 
-  private void appendChanges(CatalogueView view, Buffer lines) {
-    History history = view.history();
-    if (nextChange < history.start()) {
-      append(lines, mark("reset", view));
-      nextChange = history.end();
+  /** Turns changes into lines, until it has enough for one write. */
+  private final class Turn implements CatalogueCursor.Follower {
+    private final Buffer lines;
+    private final Selection selection = Lists.selection(reader, arguments);
+    private final CatalogueJson json = new CatalogueJson(reader);
+    private int changeCount;
+
+    Turn(Buffer lines) {
+      this.lines = lines;
     }
-    Selection selection = Lists.selection(reader, arguments);
-    CatalogueJson json = new CatalogueJson(reader);
-    long end = Math.min(history.end(), nextChange + TURN_CHANGES);
-    while (nextChange < end && lines.length() < TURN_BYTES) {
-      Change change = selection.view(history.get(nextChange++), namespace, service);
-      if (change != null && change.revision() > knownUpTo) {
-        append(lines, json.change(change));
+
+    @Override
+    public void reset(CatalogueView view) {
+      append(lines, mark("reset", view));
+    }
+
+    @Override
+    public void changed(Change change) {
+      changeCount++;
+      Change visible = selection.view(change, namespace, service);
+      if (visible != null && visible.revision() > knownUpTo) {
+        append(lines, json.change(visible));
       }
+    }
+
+    @Override
+    public boolean isFull() {
+      return changeCount >= TURN_CHANGES || lines.length() >= TURN_BYTES;
     }
   }
 
@@ -184,7 +194,7 @@ final class ChangeStream {
     }
   }
 
-  /** Takes note that the response has ended, or that its client has left. */
+  /** Stops its timer, when the response has ended or its client has disconnected. */
   void close() {
     closed = true;
     if (progress != null) {

@@ -1,9 +1,9 @@
 package io.mooring.registry.dns;
 
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.History;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
@@ -43,9 +43,7 @@ final class ServiceIndex {
 
   private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
 
-  /** The number of the next change in the catalogue's history; negative before the first view. */
-  private long nextChange = -1;
-
+  private final CatalogueCursor cursor;
   private boolean hiddenByUsers;
 
   ServiceIndex(
@@ -55,6 +53,7 @@ final class ServiceIndex {
       RandomGenerator random,
       LabelOwners owners) {
     this.catalogue = catalogue;
+    this.cursor = new CatalogueCursor(catalogue);
     this.usersEnabled = usersEnabled;
     this.served = new ServedKeys(settings.prefixes());
     this.domain = settings.domain();
@@ -134,22 +133,26 @@ final class ServiceIndex {
 
   /** Services that are not served claim nothing, or an answer would give them away. */
   private void catchUp(CatalogueView view) {
-    History history = view.history();
-    if (!view.loaded() || nextChange == history.end()) {
+    if (cursor.isAt(view)) {
       return;
     }
     Set<ServiceName> changed = new LinkedHashSet<>();
-    if (nextChange < history.start()) {
-      changed.addAll(names);
-      changed.addAll(servedNames(view));
-    }
-    for (long number = Math.max(nextChange, history.start()); number < history.end(); number++) {
-      Change change = history.get(number);
-      if (served.include(change.before()) || served.include(change.after())) {
-        changed.add(change.service());
-      }
-    }
-    nextChange = history.end();
+    cursor.deliver(
+        view,
+        new CatalogueCursor.Follower() {
+          @Override
+          public void reset(CatalogueView whole) {
+            changed.addAll(names);
+            changed.addAll(servedNames(whole));
+          }
+
+          @Override
+          public void changed(Change change) {
+            if (served.include(change.before()) || served.include(change.after())) {
+              changed.add(change.service());
+            }
+          }
+        });
     changed.stream().filter(names::add).forEach(owners::arrive);
     for (ServiceName name : changed) {
       Service service = view.service(name);

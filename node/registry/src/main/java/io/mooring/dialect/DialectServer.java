@@ -1,0 +1,62 @@
+package io.mooring.dialect;
+
+import io.mooring.api.error.WireError;
+import io.mooring.registry.web.HttpPipeline;
+import io.mooring.registry.web.WebApi;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves one dialect on one client loop, counts its replies, and logs refused writes. */
+public final class DialectServer implements Handler<RoutingContext> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DialectServer.class);
+  private static final long WARNING_PAUSE_NS = TimeUnit.SECONDS.toNanos(10);
+
+  private final String name;
+  private final DialectLoop loop;
+  private final DialectMeter meter;
+  private final HttpPipeline pipeline;
+  private long quietUntilNs;
+
+  public DialectServer(
+      String name, DialectLoop loop, WebApi api, HttpPipeline.Parts parts, DialectMeter meter) {
+    this.name = name;
+    this.loop = loop;
+    this.meter = meter;
+    this.pipeline = new HttpPipeline(parts, api, this::replied);
+    this.quietUntilNs = loop.nowNs();
+  }
+
+  @Override
+  public void handle(RoutingContext routing) {
+    pipeline.handle(routing);
+  }
+
+  /** Answers the requests that wait, and ends all other work: the member stops. */
+  public void drain() {
+    loop.stop();
+  }
+
+  /** Some clients say nothing about a refused registration, so the member does. */
+  private void replied(HttpServerRequest request, int status, @Nullable WireError error) {
+    meter.count(name, status);
+    if (error != null
+        && status < 500
+        && !request.method().equals(HttpMethod.GET)
+        && loop.nowNs() - quietUntilNs >= 0) {
+      quietUntilNs = loop.nowNs() + WARNING_PAUSE_NS;
+      LOG.warn(
+          "{}: a write of {} was refused with {}: {}",
+          name,
+          request.remoteAddress().hostAddress(),
+          status,
+          error.text().replaceAll("\\p{Cc}", " "));
+    }
+  }
+}

@@ -1,0 +1,228 @@
+package io.mooring.registry.web;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access;
+import io.mooring.net.grpc.StatusMapper;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import io.mooring.service.call.PasswordLogins;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.RoutingContext;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the requests of a {@link WebApi} on one client loop, and is confined to it.
+ *
+ * <pre>
+ *   find the route ──► check the login ──► check what the route needs ──► read the body
+ *                                                                              │
+ *   write the reply, as fast as the caller reads it ◄── run the route's handler ◄┘
+ * </pre>
+ *
+ * <p>A failure in any step, and the deadline, skip to the last one with the API's {@link
+ * WebApi#refusal}. So a request gets exactly one reply. Its body stays in the socket until its
+ * sender is known, and all that it holds counts against the {@link MemoryBudget} until the reply is
+ * written. A heartbeat has no body, and passes all steps in one turn of the loop.
+ */
+public final class HttpPipeline implements Handler<RoutingContext> {
+
+  /** The caller must not take the request for refused, as it would with "too many requests". */
+  private static final WireError REPLY_DOES_NOT_FIT =
+      HttpErrors.of(
+          Code.RESOURCE_EXHAUSTED,
+          "the request was carried out, but the member has no memory for its reply");
+
+  /** What the pipelines of one loop share. */
+  public record Parts(
+      Loop loop, AccessControl access, PasswordLogins passwords, MemoryBudget budget) {}
+
+  /** Learns of each reply, for metrics and the log. */
+  @FunctionalInterface
+  public interface Observer {
+    /** The error is null unless the reply is a refusal. */
+    void replied(HttpServerRequest request, int status, @Nullable WireError error);
+  }
+
+  private final Parts parts;
+  private final WebApi api;
+  private final RouteTable routes;
+  private final Observer observer;
+
+  public HttpPipeline(Parts parts, WebApi api, Observer observer) {
+    this.parts = parts;
+    this.api = api;
+    this.routes = api.routes();
+    this.observer = observer;
+  }
+
+  @Override
+  public void handle(RoutingContext routing) {
+    new Call(routing).start();
+  }
+
+  /** One request on its way through the steps. */
+  final class Call {
+    final RoutingContext routing;
+    final String path;
+    final RouteTable.@Nullable Route route;
+    final MemoryBudget.Account account = parts.budget.open();
+
+    private final HttpServerRequest request;
+    private final long deadlineNs = parts.loop.nowNs() + api.timeoutNs();
+    private final Loop.Timer deadline;
+
+    /** Null until the login is checked. */
+    private @Nullable CallContext context;
+
+    /** Null unless the route takes a body, and one may follow. */
+    private @Nullable RequestBody body;
+
+    /** Null unless the route holds the request. */
+    private @Nullable Runnable onDisconnect;
+
+    /** Null unless a reply is being written in several steps. */
+    private @Nullable ReplyWriter writer;
+
+    private boolean replied;
+
+    private Call(RoutingContext routing) {
+      this.routing = routing;
+      this.request = routing.request();
+      this.path = api.routedPath(Objects.requireNonNullElse(request.path(), ""));
+      this.route = routes.find(request.method().name(), path);
+      this.deadline = parts.loop.timer(api.timeoutNs(), this::expire);
+    }
+
+    private void start() {
+      if (route != null && route.maxBodyBytes > 0 && RequestBody.mayFollow(request)) {
+        body = new RequestBody(request, route.maxBodyBytes, api, account);
+      }
+      if (!request.response().closed()) {
+        request.response().closeHandler(closed -> disconnected());
+      }
+      Future.succeededFuture(request)
+          .compose(any -> api.login(request).check(parts.passwords, parts.loop, deadlineNs))
+          .compose(this::serve)
+          .onComplete(reply -> reply(reply, null), this::fail);
+    }
+
+    private Future<HttpReply> serve(Credentials credentials) {
+      CallContext caller = new CallContext(parts.loop, deadlineNs, credentials, false);
+      context = caller;
+      RouteTable.Route found = route;
+      if (found == null) {
+        return Future.succeededFuture(
+            api.unknownRoute(new Exchange(this, caller, null), routes.methodsOf(path)));
+      }
+      // A password is checked by now, and a token is not.
+      Future<?> allowed =
+          found.need == Access.Need.NOTHING && credentials.token() == null
+              ? Future.succeededFuture()
+              : parts.access.local(caller, () -> Access.need(found.need));
+      return allowed
+          .compose(any -> readBody())
+          .compose(read -> found.handler.serve(new Exchange(this, caller, read)));
+    }
+
+    private Future<@Nullable Buffer> readBody() {
+      if (replied) {
+        // The deadline has passed while the password was checked.
+        return Future.failedFuture(EtcdError.DEADLINE_EXCEEDED.exception());
+      }
+      return body == null ? Future.succeededFuture() : body.read();
+    }
+
+    /** See {@link Exchange#hold}. */
+    void hold(Runnable whenDisconnected) {
+      deadline.cancel();
+      onDisconnect = whenDisconnected;
+      if (replied) {
+        whenDisconnected.run(); // the deadline has passed, so the wait is of no use
+      } else if (request.response().closed()) {
+        disconnected();
+      }
+    }
+
+    private void expire() {
+      abandon();
+      refuse(EtcdError.DEADLINE_EXCEEDED);
+    }
+
+    /** A route that is still at work keeps its memory, so that is counted until it has ended. */
+    private void disconnected() {
+      if (writer != null) {
+        writer.finish();
+      } else if (!replied) {
+        abandon();
+        if (onDisconnect != null) {
+          onDisconnect.run();
+          replied = true;
+          account.close();
+        }
+      }
+    }
+
+    private void abandon() {
+      if (context != null) {
+        context.abandon();
+      }
+    }
+
+    private void fail(Throwable cause) {
+      refuse(StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern()));
+    }
+
+    private void refuse(WireError error) {
+      if (!replied) {
+        reply(api.refusal(error), error);
+      }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // the constant is a marker
+    private void reply(HttpReply reply, @Nullable WireError error) {
+      if (replied) {
+        return;
+      }
+      replied = true;
+      deadline.cancel();
+      if (body != null) {
+        body.discardRest();
+      }
+      if (reply == HttpReply.WRITTEN_BY_ROUTE || request.response().headWritten()) {
+        account.close();
+      } else if (!send(reply, error)) {
+        boolean read = request.method().equals(HttpMethod.GET) || error != null;
+        WireError noMemory = read ? EtcdError.TOO_MANY_REQUESTS : REPLY_DOES_NOT_FIT;
+        send(api.refusal(noMemory), noMemory);
+      }
+    }
+
+    /** Returns false, and writes nothing, if the budget does not have the memory for the reply. */
+    private boolean send(HttpReply reply, @Nullable WireError error) {
+      if (request.response().closed()) {
+        account.close();
+      } else if (ReplyWriter.isSmall(reply)) {
+        ReplyWriter.writeAtOnce(request.response(), reply);
+        account.close();
+      } else {
+        ReplyWriter large = new ReplyWriter(parts, request.response(), reply, account);
+        if (!large.tryReserve()) {
+          return false;
+        }
+        writer = large;
+        large.start();
+      }
+      observer.replied(request, reply.status(), error);
+      return true;
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.mooring.registry.web;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
+import io.mooring.net.gateway.JsonErrors;
+import io.mooring.net.grpc.CallMetadata;
+import io.mooring.net.http.BrowserGuard;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What Mooring's own APIs on the client URLs have in common: a token as the login, errors in the
+ * form of etcd's gateway, and no access for the pages of other sites, whatever {@code --cors} says.
+ */
+public abstract class JsonApi implements WebApi {
+
+  private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
+
+  private final HttpPipeline.Parts parts;
+  private final WireError otherSite;
+  private final RouteTable routes = new RouteTable();
+  private @Nullable HttpPipeline pipeline;
+
+  /**
+   * Creates an API without routes.
+   *
+   * @param name as a refusal calls it, such as {@code console}
+   */
+  protected JsonApi(String name, HttpPipeline.Parts parts) {
+    this.parts = parts;
+    this.otherSite = HttpErrors.of(Code.PERMISSION_DENIED, "other sites may not call the " + name);
+  }
+
+  /** Serves a request below the path of the API. */
+  public final void handle(RoutingContext routing) {
+    routing
+        .response()
+        .putHeader(HttpHeaders.CACHE_CONTROL, "no-store")
+        .putHeader("X-Content-Type-Options", "nosniff");
+    if (BrowserGuard.isFromOtherSite(routing)) {
+      refuse(routing.response(), otherSite);
+      return;
+    }
+    if (pipeline == null) {
+      pipeline = new HttpPipeline(parts, this, (request, status, error) -> {});
+    }
+    pipeline.handle(routing);
+  }
+
+  /** Responds with an error, for a route that writes its response itself and has not begun to. */
+  public final void refuse(HttpServerResponse response, WireError error) {
+    if (!response.closed() && !response.headWritten()) {
+      ReplyWriter.writeAtOnce(response, refusal(error));
+    }
+  }
+
+  @Override
+  public final RouteTable routes() {
+    return routes;
+  }
+
+  @Override
+  public Login login(HttpServerRequest request) {
+    return Login.token(CallMetadata.of(request::getHeader).token());
+  }
+
+  @Override
+  public final long timeoutNs() {
+    return TIMEOUT_NS;
+  }
+
+  @Override
+  public final HttpReply refusal(WireError error) {
+    int status = statusOf(error);
+    HttpReply reply = reply(status, JsonErrors.ofUnary(error));
+    return status == 401 ? reply.with("WWW-Authenticate", "Bearer") : reply;
+  }
+
+  /** Returns the status code of an error; by default that of the gateway. */
+  protected int statusOf(WireError error) {
+    return JsonErrors.httpStatus(error.code());
+  }
+
+  /** Returns the reply with a JSON text. */
+  protected HttpReply reply(int status, Buffer json) {
+    return HttpReply.of(status, HttpReply.JSON, List.of(json.getBytes()));
+  }
+
+  /** Returns the parameters of a request's query, or throws in the words of these APIs. */
+  protected static Map<String, List<String>> queryOf(Exchange exchange) {
+    try {
+      return exchange.parameters();
+    } catch (EtcdException refused) {
+      throw reworded(refused, refused.error().text());
+    }
+  }
+
+  /** Returns the body of a request, or throws in the words of these APIs. */
+  protected static JsonObject bodyOf(Exchange exchange) {
+    try {
+      return exchange.json();
+    } catch (EtcdException refused) {
+      throw reworded(refused, "the body must be a JSON object");
+    }
+  }
+
+  private static EtcdException reworded(EtcdException refused, String text) {
+    return refused.error().code() == Code.INVALID_ARGUMENT ? Arguments.invalid(text) : refused;
+  }
+}

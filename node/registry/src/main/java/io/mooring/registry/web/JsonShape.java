@@ -1,0 +1,58 @@
+package io.mooring.registry.web;
+
+import io.vertx.core.buffer.Buffer;
+
+/**
+ * What a JSON text will cost when it is parsed, found in one pass that allocates nothing. Three
+ * bytes of {@code {},} become a hundred on the heap, so the length of a body says little.
+ *
+ * @param heapBytes an upper estimate of the parsed tree
+ * @param depth the deepest nesting of objects and arrays
+ */
+record JsonShape(long heapBytes, int depth) {
+
+  /** A map or a list with its table, and the wrapper that Vert.x puts around it. */
+  private static final int CONTAINER_BYTES = 176;
+
+  /** A string or a boxed number, with its entry in a map. */
+  private static final int VALUE_BYTES = 80;
+
+  /** Scans a text, which need not be well-formed: the parser stops at its first fault. */
+  static JsonShape of(Buffer text) {
+    long heapBytes = 2L * text.length(); // one character beyond Latin-1 doubles a string
+    int depth = 0;
+    int maxDepth = 0;
+    boolean inString = false;
+    boolean escaped = false;
+    for (int i = 0; i < text.length(); i++) {
+      byte next = text.getByte(i);
+      if (inString) {
+        inString = escaped || next != '"';
+        escaped = !escaped && next == '\\';
+      } else if (next == '"') {
+        inString = true;
+      } else if (next == '{' || next == '[') {
+        heapBytes += CONTAINER_BYTES;
+        maxDepth = Math.max(maxDepth, ++depth);
+      } else if (next == '}' || next == ']') {
+        depth--;
+      } else if (next == ',' || next == ':') {
+        heapBytes += VALUE_BYTES;
+      }
+    }
+    return new JsonShape(heapBytes, maxDepth);
+  }
+
+  /**
+   * Returns whether the parser would take a text for UTF-16 or UTF-32, in which the scan would not
+   * find the ends of strings. JSON in UTF-8 has no byte 0.
+   */
+  static boolean isWide(Buffer text) {
+    for (int i = 0; i < Math.min(4, text.length()); i++) {
+      if (text.getByte(i) == 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

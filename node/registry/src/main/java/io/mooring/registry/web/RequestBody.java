@@ -1,0 +1,83 @@
+package io.mooring.registry.web;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.WireError;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of one request, within the limit of its route and the member's budget. It stays in the
+ * socket until it is {@link #read}. Confined to the loop of the request.
+ */
+final class RequestBody {
+
+  /** A buffer doubles as it grows, so it may hold twice its content. */
+  private static final int GROWTH_FACTOR = 2;
+
+  private final HttpServerRequest request;
+  private final int maxBytes;
+  private final WebApi api;
+  private final MemoryBudget.Account account;
+  private final Promise<@Nullable Buffer> read = Promise.promise();
+  private final Buffer received = Buffer.buffer(0);
+
+  /** Pauses the request. */
+  RequestBody(HttpServerRequest request, int maxBytes, WebApi api, MemoryBudget.Account account) {
+    this.request = request;
+    this.maxBytes = maxBytes;
+    this.api = api;
+    this.account = account;
+    request.pause();
+  }
+
+  /** Returns false if the headers of a request say that no body follows. */
+  static boolean mayFollow(HttpServerRequest request) {
+    String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+    return request.version() == HttpVersion.HTTP_2
+        || request.getHeader(HttpHeaders.TRANSFER_ENCODING) != null
+        || (length != null && !length.equals("0"));
+  }
+
+  /** Resumes the request. Only bytes that have arrived count, so an announcement costs nothing. */
+  Future<@Nullable Buffer> read() {
+    if ("100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
+      request.response().writeContinue();
+    }
+    request
+        .handler(this::append)
+        .endHandler(end -> read.tryComplete(received))
+        .exceptionHandler(lost -> read.tryFail(Exchange.invalid("the request is incomplete")))
+        .resume();
+    return read.future();
+  }
+
+  private void append(Buffer part) {
+    if (received.length() + part.length() > maxBytes) {
+      refuse(api.tooLarge(maxBytes));
+    } else if (account.tryReserve((long) GROWTH_FACTOR * part.length())) {
+      received.appendBuffer(part);
+    } else {
+      refuse(EtcdError.TOO_MANY_REQUESTS);
+    }
+  }
+
+  private void refuse(WireError error) {
+    read.tryFail(error.exception());
+  }
+
+  /** Drops what has not been read, so that the connection can carry the next request. */
+  void discardRest() {
+    if (!read.future().succeeded()) {
+      refuse(EtcdError.DEADLINE_EXCEEDED);
+      if (!request.isEnded()) {
+        // Without its handlers the request no longer holds the bytes that have arrived.
+        request.handler(null).endHandler(null).exceptionHandler(null).resume();
+      }
+    }
+  }
+}
