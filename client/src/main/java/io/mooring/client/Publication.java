@@ -2,9 +2,8 @@ package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
-import io.mooring.client.internal.InstanceValue;
+import io.mooring.client.internal.InstanceRecord;
 import io.mooring.client.internal.NamespaceKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +68,7 @@ final class Publication {
   private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
 
   /** One attempt to store {@code asked}, which the control key has turned into {@code value}. */
-  private record Offer(ServiceInstance asked, InstanceValue value, Session session) {}
+  private record Offer(ServiceInstance asked, InstanceRecord value, Session session) {}
 
   /** What a write does if its condition fails. */
   private record Reads(Get serving, Get standby, Get control) {}
@@ -103,8 +102,8 @@ final class Publication {
   private ControlValue control = ControlValue.NONE;
   private long controlRevision;
 
-  /** The last own value that a read has shown; the members write the results of checks there. */
-  private String checked = "";
+  /** The checks in the last own value that a read has shown; the members write their results. */
+  private List<InstanceRecord.Check> results = List.of();
 
   /** While {@link State#SETTLED}, follows the key of whichever process has the id. */
   private Steps.@Nullable Watching holder;
@@ -157,7 +156,7 @@ final class Publication {
     ownerResult = result;
     seniority = new Seniority();
     fallback = instance;
-    checked = "";
+    results = List.of();
     client.latePuts().forget(key(keys.serving()));
     client.latePuts().forget(key(keys.standby()));
     update(by, instance, stored);
@@ -245,14 +244,14 @@ final class Publication {
       }
     }
     Offer offer = offer(wanted, session);
-    InstanceValue value = offer.value();
+    InstanceRecord value = offer.value();
     Txn txn =
         ifUnchanged(Compare.modRevision(key(keys.control())).isEqualTo(controlRevision))
             .then(
-                Put.of(key(keys.instances(value.serving())), value.json())
+                Put.of(key(keys.instances(value.isServing())), value.encode())
                     .withLease(session.leaseId()));
-    if ((value.serving() ? standby : serving).modRevision() != 0) {
-      txn = txn.then(Delete.key(key(keys.instances(!value.serving()))));
+    if ((value.isServing() ? standby : serving).modRevision() != 0) {
+      txn = txn.then(Delete.key(key(keys.instances(!value.isServing()))));
     }
     send(txn, offer);
   }
@@ -270,9 +269,8 @@ final class Publication {
   }
 
   private Offer offer(ServiceInstance asked, Session session) {
-    InstanceValue own = RegistryFormat.encode(asked, seniority.since());
-    InstanceValue judged = CheckResults.apply(CheckResults.carryOver(checked, own));
-    return new Offer(asked, control.applyTo(judged), session);
+    InstanceRecord own = RegistryFormat.toRecord(asked, seniority.since()).keepResults(results);
+    return new Offer(asked, own.stored(control), session);
   }
 
   private Txn ifUnchanged(Compare... more) {
@@ -330,28 +328,26 @@ final class Publication {
 
   /** Takes in the response to a put, and returns whether the keys are as wanted. */
   private boolean stored(TxnResult done, Reads reads, Offer offer) {
-    InstanceValue value = offer.value();
+    InstanceRecord value = offer.value();
     long lease = offer.session().leaseId();
     if (done.succeeded()) {
       Seen written = new Seen(done.revision(), lease, true, 0);
-      serving = value.serving() ? written : Seen.ABSENT;
-      standby = value.serving() ? Seen.ABSENT : written;
+      serving = value.isServing() ? written : Seen.ABSENT;
+      standby = value.isServing() ? Seen.ABSENT : written;
     } else {
       seeControl(done.result(reads.control()).first());
       // An earlier attempt, or a member that applies the control key, may have done the work.
       value = offer(offer.asked(), offer.session()).value();
-      Bytes json = Bytes.of(value.json());
-      if ((value.serving() ? standby : serving).modRevision() != 0
-          || done.result(value.serving() ? reads.serving() : reads.standby())
+      Bytes json = Bytes.of(value.encode());
+      if ((value.isServing() ? standby : serving).modRevision() != 0
+          || done.result(value.isServing() ? reads.serving() : reads.standby())
               .first()
               .filter(key -> key.lease() == lease && key.value().equals(json))
               .isEmpty()) {
         return false;
       }
     }
-    published =
-        RegistryFormat.decode(
-            keys.instances(value.serving()), key(keys.instances(value.serving())), value.json());
+    published = RegistryFormat.toInstance(name(), id(), value);
     fallback = offer.asked();
     for (Caller later : waiting) {
       fallback = later.status() == null ? fallback : with(later.status(), fallback);
@@ -480,7 +476,7 @@ final class Publication {
     if (wanted.healthCheck().isPresent()) {
       found
           .filter(key -> registrar.ownsLease(key.lease()))
-          .ifPresent(key -> checked = key.value().toString());
+          .ifPresent(key -> results = RegistryFormat.fieldsOf(key).checks());
     }
     return found
         .map(
@@ -489,7 +485,7 @@ final class Publication {
                     key.modRevision(),
                     key.lease(),
                     registrar.ownsLease(key.lease()),
-                    RegistryFormat.since(key.value().toString())))
+                    RegistryFormat.fieldsOf(key).since()))
         .orElse(Seen.ABSENT);
   }
 

@@ -1,25 +1,17 @@
 package io.mooring.client;
 
-import static io.mooring.client.internal.JsonFields.field;
-
-import io.mooring.client.ServiceInstance.Status;
-import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
-import io.mooring.client.internal.InstanceValue;
+import io.mooring.client.internal.InstanceRecord;
 import io.mooring.client.internal.NamespaceKeys;
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The values of the registry, which programs in other languages read and write, too. A value has
- * the fields of Kratos, {@code Addr} for etcd's Go resolver, and {@code since} for {@link
- * Seniority}. {@link NamespaceKeys} has the keys.
+ * Converts between a {@link ServiceInstance} and its {@link InstanceRecord}. {@link NamespaceKeys}
+ * has the keys.
  */
 final class RegistryFormat {
 
@@ -33,46 +25,40 @@ final class RegistryFormat {
    * Throws now what would otherwise be thrown in the middle of a write, and leave it unfinished.
    */
   static ServiceInstance checkStorable(ServiceInstance instance) {
-    var unused = Bytes.utf8(encode(instance, 0).json());
+    var unused = Bytes.utf8(toRecord(instance, 0).encode());
     return instance;
   }
 
-  static InstanceValue encode(ServiceInstance instance, long since) {
-    JsonObject json =
-        new JsonObject()
-            .put("id", instance.id())
-            .put("name", instance.name())
-            .put("version", instance.version())
-            .put("metadata", new JsonObject(new LinkedHashMap<>(instance.metadata())))
-            .put("endpoints", new JsonArray(instance.urls()))
-            .put("Addr", instance.address())
-            .put("since", since);
+  /**
+   * Returns the own form of an instance.
+   *
+   * @param since as in {@link Seniority}
+   */
+  static InstanceRecord toRecord(ServiceInstance instance, long since) {
     // It passes until a member finds otherwise: the instance must not depend on being probed.
-    instance
-        .healthCheck()
-        .ifPresent(
-            url ->
-                json.put(
-                    CheckResults.CHECKS,
-                    JsonArray.of(
-                        new JsonObject()
-                            .put("id", "health")
-                            .put("url", url)
-                            .put("intervalMs", instance.checkIntervalMs())
-                            .put(CheckResults.STATUS, "passing")
-                            .put(CheckResults.REASON, ""))));
-    if (instance.status() != Status.UP) {
-      json.put("status", instance.status().name());
-    }
-    return new InstanceValue(instance.status() == Status.UP, json.encode());
+    List<InstanceRecord.Check> checks =
+        instance.healthCheck().stream()
+            .map(
+                url -> InstanceRecord.Check.passingProbe("health", url, instance.checkIntervalMs()))
+            .toList();
+    return InstanceRecord.of(
+            instance.name(),
+            instance.id(),
+            instance.metadata(),
+            instance.urls(),
+            instance.address())
+        .setVersion(instance.version())
+        .setSince(since)
+        .setChecks(checks)
+        .setStatus(instance.status());
   }
 
-  /** Returns the {@code since} of any value, or 0 if it has none. */
-  static long since(String value) {
+  /** Returns the record in a key, for its fields alone; an empty one if the value is malformed. */
+  static InstanceRecord fieldsOf(KeyValue found) {
     try {
-      return parse(value).getValue("since") instanceof Number since ? since.longValue() : 0;
+      return InstanceRecord.parse(found.value().toString(), false);
     } catch (IllegalArgumentException e) {
-      return 0;
+      return InstanceRecord.parse("{}", false);
     }
   }
 
@@ -108,40 +94,38 @@ final class RegistryFormat {
       throw new IllegalArgumentException("the key has no instance id");
     }
     String name = key.substring(directory.length(), slash);
-    JsonObject json = parse(value);
-    ServiceInstance.Builder builder = withEndpoints(name, json).id(key.substring(slash + 1));
-    if (field(json, "version") instanceof String version) {
-      builder.version(version);
-    }
-    // etcd's manager allows any JSON in this field.
-    if (field(json, "metadata") instanceof JsonObject metadata) {
-      for (Map.Entry<String, Object> entry : metadata) {
-        String text = entry.getValue() == null ? "" : entry.getValue().toString();
-        if (!entry.getKey().equals(ServiceInstance.WEIGHT) || ControlValue.parseWeight(text) > 0) {
-          builder.metadata(entry.getKey(), text);
-        }
+    boolean serving = directory.endsWith(NamespaceKeys.DEFAULT.serving());
+    return toInstance(name, key.substring(slash + 1), InstanceRecord.parse(value, serving));
+  }
+
+  /**
+   * Returns the instance in a record.
+   *
+   * @throws IllegalArgumentException if it has no endpoint that can be called
+   */
+  static ServiceInstance toInstance(String name, String id, InstanceRecord record) {
+    ServiceInstance.Builder builder =
+        withEndpoints(name, record.urls()).id(id).version(record.version());
+    for (Map.Entry<String, String> entry : record.metadata().entrySet()) {
+      boolean isWeight = entry.getKey().equals(ServiceInstance.WEIGHT);
+      if (!isWeight || ControlValue.parseWeight(entry.getValue()) > 0) {
+        builder.metadata(entry.getKey(), entry.getValue());
       }
     }
-    for (JsonObject check : CheckResults.checks(json)) {
-      if (check.getValue("url") instanceof String url
-          && check.getValue("intervalMs") instanceof Number ms
-          && ServiceInstance.isHealthCheck(url, ms.longValue())) {
-        builder.healthCheck(url, Duration.ofMillis(ms.longValue()));
-        break;
-      }
-    }
-    return builder
-        .status(
-            directory.endsWith(NamespaceKeys.DEFAULT.serving()) ? Status.UP : standbyStatus(json))
-        .build();
+    record.checks().stream()
+        .filter(check -> ServiceInstance.isHealthCheck(check.url(), check.intervalMs()))
+        .findFirst()
+        .ifPresent(
+            check -> builder.healthCheck(check.url(), Duration.ofMillis(check.intervalMs())));
+    return builder.status(record.status()).build();
   }
 
   /** An endpoint that cannot be called, such as a Unix socket, does not hide the others. */
-  private static ServiceInstance.Builder withEndpoints(String name, JsonObject json) {
+  private static ServiceInstance.Builder withEndpoints(String name, List<String> urls) {
     ServiceInstance.Builder builder = null;
     String refusal = "the value has neither \"endpoints\" nor \"Addr\"";
-    for (Object endpoint : urls(json)) {
-      String url = Authority.withDefaultPort(String.valueOf(endpoint));
+    for (String endpoint : urls) {
+      String url = Authority.withDefaultPort(endpoint);
       try {
         builder = builder == null ? ServiceInstance.builder(name, url) : builder.endpoint(url);
       } catch (IllegalArgumentException e) {
@@ -152,32 +136,5 @@ final class RegistryFormat {
       throw new IllegalArgumentException(refusal);
     }
     return builder;
-  }
-
-  private static JsonArray urls(JsonObject json) {
-    if (field(json, "endpoints") instanceof JsonArray endpoints && !endpoints.isEmpty()) {
-      return endpoints;
-    }
-    // An address alone comes from etcd's endpoint manager, which serves gRPC.
-    return field(json, "Addr") instanceof String address
-        ? JsonArray.of(address.contains("://") ? address : "grpc://" + address)
-        : JsonArray.of();
-  }
-
-  private static Status standbyStatus(JsonObject json) {
-    for (Status status : Status.values()) {
-      if (status != Status.UP && status.name().equals(json.getValue("status"))) {
-        return status;
-      }
-    }
-    return Status.DOWN;
-  }
-
-  private static JsonObject parse(String value) {
-    try {
-      return new JsonObject(value);
-    } catch (DecodeException e) {
-      throw new IllegalArgumentException("the value is not a JSON object", e);
-    }
   }
 }

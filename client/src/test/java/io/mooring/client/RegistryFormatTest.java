@@ -24,7 +24,7 @@ class RegistryFormatTest {
   @Test
   void anInstanceHasTheFieldsOfKratosAndTheAddressOfEtcd() {
     assertThat(RegistryFormat.key(SERVING, PAY)).isEqualTo("/services/pay/10.0.0.7:9000");
-    assertThat(RegistryFormat.encode(PAY, 7).json())
+    assertThat(RegistryFormat.toRecord(PAY, 7).encode())
         .isEqualTo(
             """
             {"id":"10.0.0.7:9000","name":"pay","version":"1.4",\
@@ -41,7 +41,7 @@ class RegistryFormatTest {
           PAY.toBuilder().id("ä \"x\"").metadata("a\"\\", "\n\0€😀").status(status).build();
       String directory = status == Status.UP ? SERVING : STANDBY;
       String key = RegistryFormat.key(directory, odd);
-      assertThat(RegistryFormat.decode(directory, key, RegistryFormat.encode(odd, 7).json()))
+      assertThat(RegistryFormat.decode(directory, key, RegistryFormat.toRecord(odd, 7).encode()))
           .isEqualTo(odd);
     }
   }
@@ -50,7 +50,7 @@ class RegistryFormatTest {
   void anIpv6AddressHasBracketsOnlyBesideItsPort() {
     ServiceInstance instance = ServiceInstance.builder("pay", "http://[fd00::7]:80").build();
     assertThat(instance.host()).isEqualTo("fd00::7");
-    assertThat(RegistryFormat.encode(instance, 7).json()).contains("\"Addr\":\"[fd00::7]:80\"");
+    assertThat(RegistryFormat.toRecord(instance, 7).encode()).contains("\"Addr\":\"[fd00::7]:80\"");
   }
 
   @Test
@@ -76,7 +76,7 @@ class RegistryFormatTest {
     assertThat(RegistryFormat.serviceOf(SERVING, Bytes.of(key))).isEmpty();
     assertThatIllegalArgumentException()
         .isThrownBy(
-            () -> RegistryFormat.decode(SERVING, key, RegistryFormat.encode(PAY, 7).json()));
+            () -> RegistryFormat.decode(SERVING, key, RegistryFormat.toRecord(PAY, 7).encode()));
   }
 
   @ParameterizedTest

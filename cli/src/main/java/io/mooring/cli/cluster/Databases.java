@@ -54,7 +54,8 @@ final class Databases implements AutoCloseable {
     Draft draft =
         Draft.of(name, "api", List.of("postgres://" + address), Map.of("role", id))
             .put(new HealthCheck("tcp", probe, 0, 0, 0, HealthCheck.State.PASSING, ""));
-    cluster.await(cluster.client().put(name.servingKey(), draft.toValue(ControlValue.NONE).json()));
+    cluster.await(
+        cluster.client().put(name.servingKey(), draft.stored(ControlValue.NONE).encode()));
   }
 
   private void failLater(NetServer server, int port) {

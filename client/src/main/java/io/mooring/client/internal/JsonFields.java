@@ -1,6 +1,9 @@
 package io.mooring.client.internal;
 
+import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Finds fields as the frameworks in Go do. The client and the catalogue must find the same. */
@@ -19,5 +22,34 @@ public final class JsonFields {
       }
     }
     return null;
+  }
+
+  /** Returns the text in a {@link #field}; empty if it holds none. */
+  public static String text(JsonObject json, String name) {
+    return field(json, name) instanceof String text ? text : "";
+  }
+
+  /** Returns the entries of the object in a {@link #field}, sorted. Any value becomes text. */
+  public static Map<String, String> strings(JsonObject json, String name) {
+    Map<String, String> strings = new TreeMap<>();
+    if (field(json, name) instanceof JsonObject entries) {
+      for (Map.Entry<String, Object> entry : entries) {
+        strings.put(entry.getKey(), entry.getValue() == null ? "" : entry.getValue().toString());
+      }
+    }
+    return strings;
+  }
+
+  /**
+   * Parses a stored value.
+   *
+   * @throws IllegalArgumentException if it is no JSON object
+   */
+  public static JsonObject object(String value) {
+    try {
+      return new JsonObject(value);
+    } catch (DecodeException e) {
+      throw new IllegalArgumentException("the value is not a JSON object", e);
+    }
   }
 }

@@ -7,7 +7,7 @@ import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Instance.Registration;
-import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Source;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -92,7 +92,7 @@ public final class CatalogueIndex {
         checkSize(instance == null ? 0 : instance.sizeBytes());
         setInstance(service, key, instance, revision);
         Instance kept = instance(service, key);
-        if (kept != null && (kept.control() != null || ControlValue.mayBeOverridden(text))) {
+        if (kept != null && (kept.control() != null || InstanceRecord.mayBeOverridden(text))) {
           enqueue(service, kept);
         }
       }

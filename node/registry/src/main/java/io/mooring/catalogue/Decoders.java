@@ -2,19 +2,19 @@ package io.mooring.catalogue;
 
 import static io.mooring.catalogue.Fields.atLeast;
 import static io.mooring.catalogue.Fields.required;
-import static io.mooring.catalogue.Fields.strings;
-import static io.mooring.catalogue.Fields.text;
 import static io.mooring.catalogue.Instance.DEFAULT_WEIGHT;
 import static io.mooring.client.internal.JsonFields.field;
+import static io.mooring.client.internal.JsonFields.strings;
+import static io.mooring.client.internal.JsonFields.text;
 
 import io.mooring.catalogue.Instance.Registration;
 import io.mooring.client.internal.ControlValue;
+import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -38,13 +38,13 @@ final class Decoders {
     Registration found =
         switch (source.layout()) {
           case MOORING -> underServices(object(value), source.equals(Source.STANDBY));
-          case KRATOS -> kratos(Layout.KRATOS, object(value), Status.UP);
+          case KRATOS -> kratos(Layout.KRATOS, InstanceRecord.of(object(value), true));
           case GO_MICRO -> goMicro(object(value));
           case KITEX, HERTZ -> kitex(source.layout(), object(value));
           case DUBBO -> DubboDecoder.provider(KeyNames.lastSegment(key));
           case SKYDNS -> skyDns(object(value));
           case GO_ZERO -> goZero(value);
-          case GRPC -> grpc(object(value), Status.UP);
+          case GRPC -> grpc(InstanceRecord.of(object(value), true));
         };
     if (found != null && Endpoint.parse(found.urls().get(0)) == null) {
       throw new MalformedException("the address is neither HOST:PORT nor a URL with a host");
@@ -55,15 +55,15 @@ final class Decoders {
   /** Four frameworks write here; their fields tell them apart. */
   private static Registration underServices(JsonObject json, boolean standby)
       throws MalformedException {
-    Status status = standby ? standbyStatus(json) : Status.UP;
-    boolean hasAddr = field(json, "Addr") instanceof String;
-    if (field(json, "endpoints") instanceof JsonArray urls && !urls.isEmpty()) {
-      return hasAddr
-          ? kratos(Layout.MOORING, json, status).withOwnFields(json)
-          : kratos(Layout.KRATOS, json, status);
+    InstanceRecord record = InstanceRecord.of(json, !standby);
+    if (hasClientLayout(record)) {
+      return kratos(Layout.MOORING, record).withOwnFields(record);
     }
-    if (hasAddr) {
-      return grpc(json, status);
+    if (record.hasEndpoints()) {
+      return kratos(Layout.KRATOS, record);
+    }
+    if (record.hasAddress()) {
+      return grpc(record);
     }
     if (field(json, "serviceName") != null && !standby) {
       return DubboDecoder.application(json);
@@ -71,29 +71,28 @@ final class Decoders {
     throw new MalformedException("the value has neither \"endpoints\" nor \"Addr\"");
   }
 
-  private static Status standbyStatus(JsonObject json) {
-    return switch (text(json, "status")) {
-      case "STARTING" -> Status.STARTING;
-      case "DRAINED" -> Status.DRAINED;
-      default -> Status.DOWN;
-    };
+  /** Returns whether a record is in the Java client's layout, which alone has both fields. */
+  static boolean hasClientLayout(InstanceRecord record) {
+    return record.hasEndpoints() && record.hasAddress();
   }
 
-  private static Registration kratos(Layout layout, JsonObject json, Status status)
+  private static Registration kratos(Layout layout, InstanceRecord record)
       throws MalformedException {
-    if (!(field(json, "endpoints") instanceof JsonArray endpoints) || endpoints.isEmpty()) {
+    if (!record.hasEndpoints()) {
       throw new MalformedException("the value has no \"endpoints\"");
     }
-    List<String> urls = new ArrayList<>();
-    endpoints.forEach(url -> urls.add(String.valueOf(url)));
+    List<String> urls = record.urls();
     // Kratos picks an endpoint by its scheme, so one without a host must not hide the others.
     urls.sort(Comparator.comparing(url -> Endpoint.parse(url) == null));
-    return weighted(layout, urls, text(json, "version"), strings(json, "metadata"), status);
+    return weighted(layout, urls, record.version(), record.metadata(), Status.of(record.status()));
   }
 
-  private static Registration grpc(JsonObject json, Status status) throws MalformedException {
-    List<String> urls = List.of(url("grpc", required(json, "Addr")));
-    return weighted(Layout.GRPC, urls, "", strings(json, "Metadata"), status);
+  private static Registration grpc(InstanceRecord record) throws MalformedException {
+    if (record.address().isEmpty()) {
+      throw new MalformedException("the value has no \"Addr\"");
+    }
+    List<String> urls = List.of(url("grpc", record.address()));
+    return weighted(Layout.GRPC, urls, "", record.metadata(), Status.of(record.status()));
   }
 
   private static Registration goZero(String value) {

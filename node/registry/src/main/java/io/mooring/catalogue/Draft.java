@@ -3,12 +3,8 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.base.Limits;
-import io.mooring.client.internal.CheckResults;
 import io.mooring.client.internal.ControlValue;
-import io.mooring.client.internal.InstanceValue;
-import io.mooring.config.catalogue.Layout;
-import io.mooring.config.catalogue.Source;
-import io.vertx.core.json.JsonArray;
+import io.mooring.client.internal.InstanceRecord;
 import io.vertx.core.json.JsonObject;
 import java.util.Collection;
 import java.util.HashSet;
@@ -20,26 +16,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An instance in the Java client's layout while it is edited: as its owner wants it, before its
- * checks and its control key change its status. Fields that it does not know stay. Not thread-safe.
+ * An instance while a member edits it: its {@link InstanceRecord} in the own form, before its
+ * checks and its control key change its status, and the leases that the write has to renew or
+ * grant. Not thread-safe.
  */
 public final class Draft {
 
-  private static final String STATUS = "status";
-
   private final InstanceName name;
-  private final JsonObject json;
+  private final InstanceRecord record;
+  private final boolean editable;
   private final Set<String> renewing = new HashSet<>();
-  private final boolean ours;
-  private boolean serving;
   private long leaseId;
   private long ownLeaseSeconds;
 
-  private Draft(InstanceName name, JsonObject json, boolean ours, boolean serving, long leaseId) {
+  private Draft(InstanceName name, InstanceRecord record, boolean editable, long leaseId) {
     this.name = name;
-    this.json = json;
-    this.ours = ours;
-    this.serving = serving;
+    this.record = record;
+    this.editable = editable;
     this.leaseId = leaseId;
   }
 
@@ -57,16 +50,14 @@ public final class Draft {
         "a name or an id must not be empty, nor contain '/' or control characters");
     Probe.require(!endpoints.isEmpty(), "an instance needs an endpoint");
     List<Endpoint> parsed = endpoints.stream().map(Draft::endpoint).toList();
-    JsonObject json =
-        new JsonObject()
-            .put("id", name.id())
-            .put("name", name.service().name())
-            .put("version", "")
-            .put("metadata", new JsonObject(new TreeMap<>(metadata)))
-            .put("endpoints", new JsonArray(List.copyOf(endpoints)))
-            .put("Addr", parsed.get(0).address())
-            .put(Origin.VIA, via);
-    return new Draft(name, json, true, true, 0);
+    InstanceRecord record =
+        InstanceRecord.of(
+            name.service().name(),
+            name.id(),
+            new TreeMap<>(metadata),
+            endpoints,
+            parsed.get(0).address());
+    return new Draft(name, record.setVia(via), true, 0);
   }
 
   /**
@@ -83,26 +74,19 @@ public final class Draft {
     return parsed;
   }
 
-  /** Reads a stored key, which may hold anything. */
-  public static Draft read(InstanceName name, InstanceValue stored, long leaseId) {
-    if (!isOurs(name, stored)) {
-      return new Draft(name, new JsonObject(), false, stored.serving(), leaseId);
+  /**
+   * Reads a stored key, which may hold anything.
+   *
+   * @param value an empty object if the key holds none; the draft does not change it
+   * @param serving whether it is the {@linkplain InstanceName#servingKey serving key}
+   */
+  public static Draft read(InstanceName name, JsonObject value, boolean serving, long leaseId) {
+    InstanceRecord stored = InstanceRecord.of(value, serving);
+    boolean hasHost = stored.urls().stream().anyMatch(url -> Endpoint.parse(url) != null);
+    if (Decoders.hasClientLayout(stored) && hasHost) {
+      return new Draft(name, stored.own(), true, leaseId);
     }
-    InstanceValue own = CheckResults.undo(ControlValue.NONE.applyTo(stored));
-    return new Draft(name, new JsonObject(own.json()), true, own.serving(), leaseId);
-  }
-
-  private static boolean isOurs(InstanceName name, InstanceValue stored) {
-    try {
-      Instance.Registration decoded =
-          Decoders.instance(
-              stored.serving() ? Source.SERVING : Source.STANDBY,
-              (stored.serving() ? name.servingKey() : name.standbyKey()).getBytes(UTF_8),
-              stored.json());
-      return decoded != null && decoded.layout() == Layout.MOORING;
-    } catch (MalformedException e) {
-      return false;
-    }
+    return new Draft(name, InstanceRecord.of(new JsonObject(), serving), false, leaseId);
   }
 
   public InstanceName name() {
@@ -110,46 +94,36 @@ public final class Draft {
   }
 
   /**
-   * Returns whether the key is in our layout. Any other can only be replaced or removed: its
-   * framework knows one key for an instance, and would leave a moved one behind.
+   * Returns whether the key is in the Java client's layout. Any other can only be replaced or
+   * removed: its framework knows one key for an instance, and would leave a moved one behind.
    */
-  public boolean isOurs() {
-    return ours;
+  public boolean isEditable() {
+    return editable;
   }
 
   /** See {@link Origin#via}; empty for a key that no member has written. */
   public String via() {
-    return Fields.text(json, Origin.VIA);
+    return record.via();
   }
 
   /** Returns what the API of {@link #via} keeps with the instance. Changes to it are stored. */
   public JsonObject details() {
-    if (!(json.getValue(Origin.DETAILS) instanceof JsonObject)) {
-      json.put(Origin.DETAILS, new JsonObject());
-    }
-    return json.getJsonObject(Origin.DETAILS);
+    return record.editDetails();
   }
 
   /** Returns the metadata. Changes to them are stored; the values are strings. */
   public JsonObject metadata() {
-    if (!(json.getValue("metadata") instanceof JsonObject)) {
-      json.put("metadata", new JsonObject());
-    }
-    return json.getJsonObject("metadata");
+    return record.editMetadata();
   }
 
   public Draft version(String version) {
-    json.put("version", version);
+    record.setVersion(version);
     return this;
   }
 
   /** Sets the status that it has while its checks pass and it is not drained. */
   public Draft status(Status status) {
-    serving = status == Status.UP;
-    json.remove(STATUS);
-    if (!serving) {
-      json.put(STATUS, status.name());
-    }
+    record.setStatus(status.toStored());
     return this;
   }
 
@@ -175,7 +149,7 @@ public final class Draft {
   }
 
   public List<HealthCheck> checks() {
-    return HealthCheck.allOf(json);
+    return HealthCheck.allOf(record);
   }
 
   /** Returns the check with an id, or null. */
@@ -216,28 +190,23 @@ public final class Draft {
   }
 
   private Draft setChecks(Collection<HealthCheck> checks) {
-    if (checks.isEmpty()) {
-      json.remove(CheckResults.CHECKS);
-    } else {
-      json.put(
-          CheckResults.CHECKS, new JsonArray(checks.stream().map(HealthCheck::toJson).toList()));
-    }
+    record.setChecks(checks.stream().map(HealthCheck::toStored).toList());
     return this;
   }
 
-  /** Returns what is to be stored. */
-  public InstanceValue toValue(ControlValue control) {
-    return control.applyTo(CheckResults.apply(new InstanceValue(serving, json.encode())));
+  /** Returns what is to be stored under a control key. */
+  public InstanceRecord stored(ControlValue control) {
+    return record.stored(control);
   }
 
   /**
    * Returns whether the catalogue would take the instance, even when all its checks have failed.
    */
   public boolean fitsCatalogue() {
-    int reasons = Limits.INSTANCE_CHECKS * HealthCheck.MAX_REASON_CHARS;
-    return json.toBuffer().length()
+    int reasonBytes = Limits.INSTANCE_CHECKS * HealthCheck.MAX_REASON_CHARS;
+    return record.encode().getBytes(UTF_8).length
             + name.standbyKey().getBytes(UTF_8).length
             + checks().stream().mapToInt(HealthCheck::sizeBytes).sum()
-        <= Limits.CATALOGUE_ENTRY_BYTES - reasons;
+        <= Limits.CATALOGUE_ENTRY_BYTES - reasonBytes;
   }
 }

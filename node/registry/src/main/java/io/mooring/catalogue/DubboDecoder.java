@@ -5,6 +5,7 @@ import static io.mooring.client.internal.JsonFields.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.catalogue.Instance.Registration;
+import io.mooring.client.internal.JsonFields;
 import io.mooring.config.catalogue.Layout;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
@@ -47,7 +48,7 @@ final class DubboDecoder {
 
   /** Reads an application. dubbo-go has the field {@code Enable}, and one for the weight. */
   static Registration application(JsonObject json) throws MalformedException {
-    Map<String, String> metadata = Fields.strings(json, "metadata");
+    Map<String, String> metadata = JsonFields.strings(json, "metadata");
     boolean off =
         Stream.of("enabled", "enable", "healthy")
             .anyMatch(name -> Boolean.FALSE.equals(field(json, name)));
@@ -63,7 +64,7 @@ final class DubboDecoder {
       if (entry instanceof JsonObject protocol) {
         int port = atLeast(1, field(protocol, "port"), 0);
         String address = new Endpoint("", main.host(), port).address();
-        String url = Fields.text(protocol, "protocol") + "://" + address;
+        String url = JsonFields.text(protocol, "protocol") + "://" + address;
         if (port > 0 && Endpoint.parse(url) != null) {
           (port == main.port() ? own : others).add(url);
         }

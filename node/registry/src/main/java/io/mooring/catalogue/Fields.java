@@ -1,20 +1,15 @@
 package io.mooring.catalogue;
 
 import static io.mooring.client.internal.JsonFields.field;
+import static io.mooring.client.internal.JsonFields.text;
 
 import io.vertx.core.json.JsonObject;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the fields of a framework's JSON. One of another type counts as absent. */
+/** Reads addresses and numbers in a framework's JSON. A field of another type counts as absent. */
 final class Fields {
 
   private Fields() {}
-
-  static String text(JsonObject json, String name) {
-    return field(json, name) instanceof String text ? text : "";
-  }
 
   static String required(JsonObject json, String name) throws MalformedException {
     String text = text(json, name);
@@ -26,17 +21,6 @@ final class Fields {
 
   static Endpoint hostAndPort(JsonObject json) throws MalformedException {
     return new Endpoint("", required(json, "host"), atLeast(1, field(json, "port"), 0));
-  }
-
-  /** Returns the entries of an object, sorted. A value that is no string becomes its JSON. */
-  static Map<String, String> strings(JsonObject json, String name) {
-    Map<String, String> strings = new TreeMap<>();
-    if (field(json, name) instanceof JsonObject entries) {
-      for (Map.Entry<String, Object> entry : entries) {
-        strings.put(entry.getKey(), entry.getValue() == null ? "" : entry.getValue().toString());
-      }
-    }
-    return strings;
   }
 
   static long number(JsonObject json, String name, long otherwise) {

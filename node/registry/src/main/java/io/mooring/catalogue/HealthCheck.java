@@ -1,7 +1,8 @@
 package io.mooring.catalogue;
 
 import io.mooring.base.Limits;
-import io.mooring.client.internal.CheckResults;
+import io.mooring.client.internal.InstanceRecord;
+import io.mooring.client.internal.JsonFields;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,10 +95,10 @@ public record HealthCheck(
   }
 
   /** Returns the checks in the value of an instance. Whatever else is in that field is ignored. */
-  public static List<HealthCheck> allOf(JsonObject instance) {
+  static List<HealthCheck> allOf(InstanceRecord record) {
     Map<String, HealthCheck> checks = new LinkedHashMap<>();
-    for (JsonObject json : CheckResults.checks(instance)) {
-      HealthCheck check = parse(json);
+    for (InstanceRecord.Check stored : record.checks()) {
+      HealthCheck check = parse(stored);
       if (check != null && checks.size() < Limits.INSTANCE_CHECKS) {
         checks.putIfAbsent(check.id, check);
       }
@@ -105,25 +106,26 @@ public record HealthCheck(
     return List.copyOf(checks.values());
   }
 
-  private static @Nullable HealthCheck parse(JsonObject json) {
-    State state = State.named(Fields.text(json, CheckResults.STATUS));
-    String lease = Fields.text(json, "lease");
+  private static @Nullable HealthCheck parse(InstanceRecord.Check stored) {
+    JsonObject json = stored.fields();
+    State state = State.named(stored.status());
+    String lease = JsonFields.text(json, "lease");
     try {
       return new HealthCheck(
-          Fields.text(json, json.containsKey("id") ? "id" : "url"),
+          JsonFields.text(json, json.containsKey("id") ? "id" : "url"),
           json.containsKey("url") ? Probe.parse(json) : null,
           Fields.number(json, "ttlSeconds", 0),
           lease.isEmpty() ? 0 : Long.parseUnsignedLong(lease, 16),
           Fields.number(json, "removeAfterMs", 0),
           state == null ? State.PENDING : state,
-          Fields.text(json, CheckResults.REASON));
+          stored.reason());
     } catch (IllegalArgumentException malformed) {
       return null;
     }
   }
 
   /** Returns the check as it is stored. */
-  public JsonObject toJson() {
+  InstanceRecord.Check toStored() {
     JsonObject json = new JsonObject().put("id", id);
     if (probe != null) {
       json.mergeIn(probe.toJson());
@@ -137,7 +139,7 @@ public record HealthCheck(
     if (removeAfterMs > 0) {
       json.put("removeAfterMs", removeAfterMs);
     }
-    return json.put(CheckResults.STATUS, state.text()).put(CheckResults.REASON, reason);
+    return new InstanceRecord.Check(json).setResult(state.text(), reason);
   }
 
   /** Estimates its heap. */

@@ -1,9 +1,9 @@
 package io.mooring.catalogue;
 
 import io.mooring.base.Check;
+import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
-import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +69,7 @@ public final class Instance {
     }
 
     /** Adds what only a value in the Java client's layout has. */
-    Registration withOwnFields(JsonObject json) {
+    Registration withOwnFields(InstanceRecord record) {
       return new Registration(
           layout,
           urls,
@@ -78,8 +78,8 @@ public final class Instance {
           weight,
           priority,
           status,
-          HealthCheck.allOf(json),
-          Origin.of(json));
+          HealthCheck.allOf(record),
+          Origin.of(record));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.catalogue;
 
+import io.mooring.client.internal.InstanceRecord;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
@@ -9,12 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The API through which a member has registered an instance, and what that API keeps with it. In a
- * value these are the fields {@code via} and {@code details}.
+ * value these are {@link InstanceRecord#via} and its details.
  */
 public final class Origin {
-
-  public static final String VIA = "via";
-  public static final String DETAILS = "details";
 
   /** Of an instance that has written its key itself. */
   static final Origin NONE = new Origin("", new byte[0]);
@@ -34,15 +32,13 @@ public final class Origin {
     this.json = json;
   }
 
-  static Origin of(JsonObject instance) {
-    if (!(instance.getValue(VIA) instanceof String via && WORD.matcher(via).matches())) {
+  static Origin of(InstanceRecord record) {
+    String via = record.via();
+    if (via.isEmpty() || !WORD.matcher(via).matches()) {
       return NONE;
     }
-    return new Origin(
-        via.intern(),
-        instance.getValue(DETAILS) instanceof JsonObject details
-            ? details.toBuffer().getBytes()
-            : NONE.json);
+    byte[] details = record.encodeDetails();
+    return new Origin(via.intern(), details.length == 0 ? NONE.json : details);
   }
 
   /** Returns a word such as {@code api}. */

@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.client.internal.JsonFields;
 import io.vertx.core.json.JsonObject;
 import java.util.Locale;
 import java.util.Map;
@@ -123,13 +124,13 @@ public record Probe(
     Options options =
         new Options(
             json.getValue("method") instanceof String method ? method : "GET",
-            Fields.strings(json, "headers"),
-            Fields.text(json, "body"),
+            JsonFields.strings(json, "headers"),
+            JsonFields.text(json, "body"),
             !Boolean.FALSE.equals(json.getValue("redirects")),
             !Boolean.FALSE.equals(json.getValue("verify")),
-            Fields.text(json, "serverName"));
+            JsonFields.text(json, "serverName"));
     return new Probe(
-        Fields.text(json, "url"),
+        JsonFields.text(json, "url"),
         Fields.number(json, "intervalMs", DEFAULT_INTERVAL_MS),
         Fields.number(json, "timeoutMs", DEFAULT_TIMEOUT_MS),
         Fields.atLeast(Integer.MIN_VALUE, json.getValue("passes"), 1),

@@ -1,9 +1,24 @@
 package io.mooring.catalogue;
 
+import io.mooring.client.ServiceInstance;
+
 /** The state of an instance, named as by the Java client. Only {@link #UP} takes traffic. */
 public enum Status {
   UP,
   STARTING,
   DOWN,
-  DRAINED
+  DRAINED;
+
+  static Status of(ServiceInstance.Status stored) {
+    return switch (stored) {
+      case UP -> UP;
+      case STARTING -> STARTING;
+      case DOWN -> DOWN;
+      case DRAINED -> DRAINED;
+    };
+  }
+
+  ServiceInstance.Status toStored() {
+    return ServiceInstance.Status.valueOf(name());
+  }
 }

@@ -8,7 +8,7 @@ import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transaction;
 import io.mooring.client.internal.ControlValue;
-import io.mooring.client.internal.InstanceValue;
+import io.mooring.client.internal.InstanceRecord;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +40,7 @@ final class InstanceKeys {
   private final StoredKey serving;
   private final StoredKey standby;
   private final StoredKey control;
+  private final JsonObject storedJson;
 
   /** The instance before any edit; null if it has no key. */
   private final @Nullable Draft before;
@@ -49,6 +50,7 @@ final class InstanceKeys {
     this.serving = found.one(reads.serving);
     this.standby = found.one(reads.standby);
     this.control = found.one(reads.control);
+    this.storedJson = stored().json();
     this.before = draft();
   }
 
@@ -63,7 +65,7 @@ final class InstanceKeys {
     if (!stored.exists()) {
       return null;
     }
-    return Draft.read(name, new InstanceValue(serving.exists(), stored.text()), stored.leaseId());
+    return Draft.read(name, storedJson, serving.exists(), stored.leaseId());
   }
 
   private StoredKey stored() {
@@ -79,19 +81,18 @@ final class InstanceKeys {
     if (wanted == null) {
       return before == null ? null : removal();
     }
-    if (!wanted.isOurs()) {
+    if (!wanted.isEditable()) {
       return null;
     }
-    InstanceValue value = wanted.toValue(ControlValue.parseOrNone(control.text()));
+    InstanceRecord value = wanted.stored(ControlValue.parseOrNone(control.text()));
     return isStored(value, wanted.leaseId()) ? null : replacement(wanted, value);
   }
 
-  private boolean isStored(InstanceValue value, long leaseId) {
+  private boolean isStored(InstanceRecord value, long leaseId) {
     return before != null
-        && before.isOurs()
-        && value.serving() == serving.exists()
+        && before.isEditable()
         && leaseId == stored().leaseId()
-        && new JsonObject(value.json()).equals(stored().json());
+        && value.hasSameContent(InstanceRecord.of(storedJson, serving.exists()));
   }
 
   private Transaction removal() {
@@ -102,10 +103,10 @@ final class InstanceKeys {
     return write;
   }
 
-  private Transaction replacement(Draft wanted, InstanceValue value) {
-    StoredKey target = value.serving() ? serving : standby;
-    StoredKey other = value.serving() ? standby : serving;
-    Transaction write = ifUnchanged().put(target.key(), value.json(), wanted.leaseId());
+  private Transaction replacement(Draft wanted, InstanceRecord value) {
+    StoredKey target = value.isServing() ? serving : standby;
+    StoredKey other = value.isServing() ? standby : serving;
+    Transaction write = ifUnchanged().put(target.key(), value.encode(), wanted.leaseId());
     for (HealthCheck check : wanted.renewing()) {
       write.put(name.aliveKey(check), "", check.leaseId());
     }
