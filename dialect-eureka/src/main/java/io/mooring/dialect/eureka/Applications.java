@@ -32,7 +32,7 @@ final class Applications {
 
   private final Namespace namespace;
   private final FoldedNames names = new FoldedNames();
-  private final Encodings<Piece> pieces = new Encodings<>();
+  private final Encodings<BodySegment> pieces = new Encodings<>();
   private final Encodings<HttpReply> lists = new Encodings<>();
   private final Encodings<Set<String>> vips = new Encodings<>();
 
@@ -50,7 +50,7 @@ final class Applications {
   }
 
   private HttpReply all(Reading reading, Format format) {
-    List<Piece> applications = new ArrayList<>();
+    List<BodySegment> applications = new ArrayList<>();
     for (List<Service> services : names.in(reading.view(), namespace).values()) {
       if (isVisible(reading, services)) {
         applications.add(piece(reading, services, format));
@@ -71,7 +71,7 @@ final class Applications {
     return services.stream().anyMatch(service -> reading.selection().count(service).total() > 0);
   }
 
-  private Piece piece(Reading reading, List<Service> services, Format format) {
+  private BodySegment piece(Reading reading, List<Service> services, Format format) {
     String app = Documents.appOf(services.get(0).fullName());
     return pieces.get(
         format.key() + services.get(0).name(),
@@ -115,7 +115,7 @@ final class Applications {
    */
   HttpReply withVip(Reading reading, String field, String vip, Format format) {
     String wanted = FoldedNames.fold(vip);
-    List<Piece> applications = new ArrayList<>();
+    List<BodySegment> applications = new ArrayList<>();
     Map<InstanceStatus, Integer> counts = new EnumMap<>(InstanceStatus.class);
     for (List<Service> services : names.in(reading.view(), namespace).values()) {
       Set<String> known =

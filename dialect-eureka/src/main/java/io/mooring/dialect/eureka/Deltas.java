@@ -46,7 +46,7 @@ final class Deltas {
 
   private final Namespace namespace;
   private final Applications applications;
-  private final Encodings<Piece> pieces = new Encodings<>();
+  private final Encodings<BodySegment> pieces = new Encodings<>();
   private final Encodings<HttpReply> replies = new Encodings<>();
   private final AtomicReference<Gap> gap = new AtomicReference<>(new Gap(-1, 0));
 
@@ -99,7 +99,7 @@ final class Deltas {
         partly.add(app);
       }
     }
-    List<Piece> changed = new ArrayList<>();
+    List<BodySegment> changed = new ArrayList<>();
     byApp.forEach(
         (app, changes) -> {
           String version =

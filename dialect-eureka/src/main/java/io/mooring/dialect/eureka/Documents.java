@@ -32,7 +32,7 @@ final class Documents {
 
   static JsonObject of(RegistryAccess.Named named, String action) {
     Instance instance = named.instance();
-    Kept kept = Kept.of(instance);
+    InstanceDetails kept = InstanceDetails.of(instance);
     JsonObject json = kept == null ? null : registered(kept);
     if (json == null) {
       json = foreign(named.service(), instance);
@@ -54,7 +54,7 @@ final class Documents {
   }
 
   /** Checks the fields again, since a value written by hand must not break every client's list. */
-  private static @Nullable JsonObject registered(Kept kept) {
+  private static @Nullable JsonObject registered(InstanceDetails kept) {
     try {
       return Registration.parse(kept.fields()).fields();
     } catch (EtcdException malformed) {

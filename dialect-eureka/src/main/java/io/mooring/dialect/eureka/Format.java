@@ -12,8 +12,8 @@ import java.util.Locale;
 /** The form of a reply that a request asks for. */
 record Format(boolean json, boolean gzip) {
 
-  private static final Piece COMMA = Piece.of(",", false);
-  private static final Piece GZIP_COMMA = Piece.of(",", true);
+  private static final BodySegment COMMA = BodySegment.of(",", false);
+  private static final BodySegment GZIP_COMMA = BodySegment.of(",", true);
 
   static Format of(Exchange request, boolean compressible) {
     return new Format(
@@ -27,41 +27,42 @@ record Format(boolean json, boolean gzip) {
   }
 
   /** Encodes an element of a list of applications. */
-  Piece application(String name, Collection<JsonObject> instances) {
+  BodySegment application(String name, Collection<JsonObject> instances) {
     if (json) {
       JsonArray all = new JsonArray(List.copyOf(instances));
-      return Piece.of(JsonObject.of("name", name, "instance", all).encode(), gzip);
+      return BodySegment.of(JsonObject.of("name", name, "instance", all).encode(), gzip);
     }
     StringBuilder out = new StringBuilder("<application>");
     XmlWriter.element(out, "name", name);
     instances.forEach(instance -> XmlWriter.element(out, "instance", instance));
-    return Piece.of(out.append("</application>").toString(), gzip);
+    return BodySegment.of(out.append("</application>").toString(), gzip);
   }
 
-  HttpReply applications(long version, String hashCode, List<Piece> applications) {
+  HttpReply applications(long version, String hashCode, List<BodySegment> applications) {
     String head =
         json
             ? "{\"applications\":{\"versions__delta\":\"%d\",\"apps__hashcode\":\"%s\","
                 + "\"application\":["
             : "<applications><versions__delta>%d</versions__delta>"
                 + "<apps__hashcode>%s</apps__hashcode>";
-    List<Piece> pieces = new ArrayList<>();
-    pieces.add(Piece.of(String.format(Locale.ROOT, head, version, hashCode), gzip));
-    for (Piece application : applications) {
+    List<BodySegment> pieces = new ArrayList<>();
+    pieces.add(BodySegment.of(String.format(Locale.ROOT, head, version, hashCode), gzip));
+    for (BodySegment application : applications) {
       if (json && pieces.size() > 1) {
         pieces.add(gzip ? GZIP_COMMA : COMMA);
       }
       pieces.add(application);
     }
-    pieces.add(Piece.of(json ? "]}}" : "</applications>", gzip));
+    pieces.add(BodySegment.of(json ? "]}}" : "</applications>", gzip));
     return reply(200, pieces);
   }
 
-  HttpReply oneApplication(Piece application) {
+  HttpReply oneApplication(BodySegment application) {
     return reply(
         200,
         json
-            ? List.of(Piece.of("{\"application\":", gzip), application, Piece.of("}", gzip))
+            ? List.of(
+                BodySegment.of("{\"application\":", gzip), application, BodySegment.of("}", gzip))
             : List.of(application));
   }
 
@@ -72,12 +73,13 @@ record Format(boolean json, boolean gzip) {
     } else {
       XmlWriter.element(out, "instance", document);
     }
-    return reply(status, List.of(Piece.of(out.toString(), gzip)));
+    return reply(status, List.of(BodySegment.of(out.toString(), gzip)));
   }
 
-  private HttpReply reply(int status, List<Piece> pieces) {
+  private HttpReply reply(int status, List<BodySegment> pieces) {
     HttpReply reply =
-        HttpReply.of(status, json ? HttpReply.JSON : "application/xml", Piece.join(pieces, gzip));
+        HttpReply.of(
+            status, json ? HttpReply.JSON : "application/xml", BodySegment.join(pieces, gzip));
     return gzip ? reply.with("Content-Encoding", "gzip") : reply;
   }
 }

@@ -51,7 +51,7 @@ final class Instances {
     long dirtyMs = sent.dirtyMs() == 0 ? nowMs : sent.dirtyMs();
     InstanceRegistrar.Edit replace =
         stored -> {
-          Kept old = ours(stored);
+          InstanceDetails old = ours(stored);
           if (stored != null && old != null && old.dirtyMs() > dirtyMs) {
             return stored.ownLease(sent.ttlSeconds());
           }
@@ -68,15 +68,15 @@ final class Instances {
                   && sent.status() == InstanceStatus.OUT_OF_SERVICE
                   && sent.override() == sent.status();
           InstanceStatus own = overridden ? InstanceStatus.UP : sent.status();
-          return new Kept(sent.fields(), own, override, dirtyMs, sinceMs, fromPeer)
+          return new InstanceDetails(sent.fields(), own, override, dirtyMs, sinceMs, fromPeer)
               .into(Draft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
               .ownLease(sent.ttlSeconds());
         };
     return registry.edit(context, name, replace).map(OK);
   }
 
-  private static @Nullable Kept ours(@Nullable Draft stored) {
-    Kept kept = Kept.of(stored);
+  private static @Nullable InstanceDetails ours(@Nullable Draft stored) {
+    InstanceDetails kept = InstanceDetails.of(stored);
     if (stored != null && kept == null) {
       throw Exchange.invalid("this instance is registered through another protocol");
     }
@@ -92,7 +92,7 @@ final class Instances {
   record Heartbeat(long dirtyMs, @Nullable InstanceStatus status, boolean fromPeer) {
 
     /** Returns whether the sender has a document that we have missed. */
-    boolean isAheadOf(Kept.Summary kept) {
+    boolean isAheadOf(InstanceDetails.Summary kept) {
       // An override leaves the time as it is, and a peer does not repeat one that was lost.
       boolean otherStatus = status != null && status.inCatalogue != kept.status();
       return dirtyMs > kept.dirtyMs()
@@ -115,7 +115,7 @@ final class Instances {
   private Future<Integer> renew(
       CallContext context, InstanceName name, CatalogueView view, Heartbeat sent) {
     Instance instance = view.instance(name);
-    Kept.Summary kept = Kept.Summary.of(instance);
+    InstanceDetails.Summary kept = InstanceDetails.Summary.of(instance);
     if (instance == null || kept == null || instance.leaseId() == 0 || sent.isAheadOf(kept)) {
       return Future.succeededFuture(UNKNOWN);
     }
@@ -167,13 +167,13 @@ final class Instances {
   }
 
   private interface Update {
-    @Nullable Draft apply(Draft stored, Kept kept);
+    @Nullable Draft apply(Draft stored, InstanceDetails kept);
   }
 
   private Future<Integer> change(CallContext context, InstanceName name, Update update) {
     InstanceRegistrar.Edit edit =
         stored -> {
-          Kept kept = ours(stored);
+          InstanceDetails kept = ours(stored);
           return stored == null || kept == null ? null : update.apply(stored, kept);
         };
     return registry.edit(context, name, edit).map(existed -> existed ? OK : UNKNOWN);

@@ -211,12 +211,12 @@ final class Peer {
   }
 
   private static InstanceStatus overrideOf(@Nullable Instance instance) {
-    Kept kept = Kept.of(instance);
+    InstanceDetails kept = InstanceDetails.of(instance);
     return kept == null ? InstanceStatus.UNKNOWN : kept.override();
   }
 
   private static boolean isFromPeer(Named named) {
-    Kept.Summary kept = Kept.Summary.of(named.instance());
+    InstanceDetails.Summary kept = InstanceDetails.Summary.of(named.instance());
     return kept != null && kept.fromPeer();
   }
 

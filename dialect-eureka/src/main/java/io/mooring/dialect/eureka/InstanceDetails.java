@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param sinceMs when it first registered
  * @param fromPeer whether its heartbeats come through an Eureka server
  */
-record Kept(
+record InstanceDetails(
     JsonObject fields,
     InstanceStatus own,
     InstanceStatus override,
@@ -33,26 +33,26 @@ record Kept(
     }
 
     private static Summary parse(JsonObject json) {
-      Kept kept = Kept.parse(json);
+      InstanceDetails kept = InstanceDetails.parse(json);
       return new Summary(kept.dirtyMs, kept.fromPeer, kept.own.under(kept.override));
     }
   }
 
   /** Returns null for an instance of another protocol. */
-  static @Nullable Kept of(@Nullable Instance instance) {
+  static @Nullable InstanceDetails of(@Nullable Instance instance) {
     return instance != null && instance.origin().via().equals(EurekaFlags.NAME)
         ? parse(instance.origin().details())
         : null;
   }
 
   /** Returns null for an instance of another protocol. */
-  static @Nullable Kept of(@Nullable Draft draft) {
+  static @Nullable InstanceDetails of(@Nullable Draft draft) {
     return draft != null && draft.via().equals(EurekaFlags.NAME) ? parse(draft.details()) : null;
   }
 
   /** Any client with the permission may have written the value, so nothing in it is trusted. */
-  private static Kept parse(JsonObject json) {
-    return new Kept(
+  private static InstanceDetails parse(JsonObject json) {
+    return new InstanceDetails(
         json.getValue("fields") instanceof JsonObject fields ? fields : new JsonObject(),
         InstanceStatus.orUnknown(json.getValue("own")),
         InstanceStatus.orUnknown(json.getValue("override")),
@@ -61,12 +61,12 @@ record Kept(
         Boolean.TRUE.equals(json.getValue("peer")));
   }
 
-  Kept withOverride(InstanceStatus next) {
-    return new Kept(fields, own, next, dirtyMs, sinceMs, fromPeer);
+  InstanceDetails withOverride(InstanceStatus next) {
+    return new InstanceDetails(fields, own, next, dirtyMs, sinceMs, fromPeer);
   }
 
-  Kept local() {
-    return new Kept(fields, own, override, dirtyMs, sinceMs, false);
+  InstanceDetails local() {
+    return new InstanceDetails(fields, own, override, dirtyMs, sinceMs, false);
   }
 
   /** Stores this in a draft, with the status that follows from it. */

@@ -17,7 +17,7 @@ import java.util.zip.Deflater;
  * @param crc CRC-32 of the plain bytes
  * @param shift what a CRC before this part is multiplied by: x to the power of its bits
  */
-record Piece(byte[] bytes, int plainLength, int crc, int shift) {
+record BodySegment(byte[] bytes, int plainLength, int crc, int shift) {
 
   private static final byte[] GZIP_HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, -1};
   private static final byte[] LAST_BLOCK = {1, 0, 0, -1, -1};
@@ -29,15 +29,15 @@ record Piece(byte[] bytes, int plainLength, int crc, int shift) {
   /** A shorter text is stored, which needs no compressor. */
   private static final int MIN_COMPRESSED_BYTES = 256;
 
-  static Piece of(String text, boolean gzip) {
+  static BodySegment of(String text, boolean gzip) {
     byte[] plain = text.getBytes(UTF_8);
     if (!gzip) {
-      return new Piece(plain, plain.length, 0, 0);
+      return new BodySegment(plain, plain.length, 0, 0);
     }
     CRC32 crc = new CRC32();
     crc.update(plain);
     byte[] blocks = plain.length < MIN_COMPRESSED_BYTES ? stored(plain) : deflated(plain);
-    return new Piece(blocks, plain.length, (int) crc.getValue(), shiftOf(plain.length));
+    return new BodySegment(blocks, plain.length, (int) crc.getValue(), shiftOf(plain.length));
   }
 
   private static byte[] stored(byte[] plain) {
@@ -66,15 +66,15 @@ record Piece(byte[] bytes, int plainLength, int crc, int shift) {
   }
 
   /** Returns the body that parts make, all of which are compressed or none. */
-  static List<byte[]> join(List<Piece> pieces, boolean gzip) {
+  static List<byte[]> join(List<BodySegment> pieces, boolean gzip) {
     if (!gzip) {
-      return pieces.stream().map(Piece::bytes).toList();
+      return pieces.stream().map(BodySegment::bytes).toList();
     }
     List<byte[]> body = new ArrayList<>(pieces.size() + 2);
     body.add(GZIP_HEADER);
     int crc = 0;
     int length = 0;
-    for (Piece piece : pieces) {
+    for (BodySegment piece : pieces) {
       body.add(piece.bytes);
       crc = multiply(crc, piece.shift) ^ piece.crc;
       length += piece.plainLength;

@@ -13,10 +13,10 @@ import java.util.Random;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 
-class PieceTest {
+class BodySegmentTest {
 
   @Test
-  void joinedPiecesAreOneGzipStream() throws IOException {
+  void joinedSegmentsAreOneGzipStream() throws IOException {
     Random random = new Random(1);
     for (int round = 0; round < 100; round++) {
       List<String> texts = new ArrayList<>();
@@ -25,7 +25,7 @@ class PieceTest {
         texts.add(new String(points, 0, points.length));
       }
       ByteArrayOutputStream body = new ByteArrayOutputStream();
-      Piece.join(texts.stream().map(text -> Piece.of(text, true)).toList(), true)
+      BodySegment.join(texts.stream().map(text -> BodySegment.of(text, true)).toList(), true)
           .forEach(body::writeBytes);
 
       try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(body.toByteArray()))) {
