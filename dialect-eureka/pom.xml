@@ -23,6 +23,24 @@
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-api</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-node-consensus</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-node-registry</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
 </project>

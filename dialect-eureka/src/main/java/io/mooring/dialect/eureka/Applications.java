@@ -1,106 +1,178 @@
 package io.mooring.dialect.eureka;
 
-import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
-import io.mooring.catalogue.Status;
-import io.mooring.catalogue.Tally;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.FoldedNames;
-import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The lists of applications. A list may take long to encode, so that is not for an event loop. */
+/**
+ * Answers the requests for applications and instances, except for {@link Deltas}.
+ *
+ * <p>Eureka ignores the case of names, so an application consists of all services whose names
+ * differ only in case. Its encoding is cached until one of them changes, and a list is joined from
+ * those encodings. No cache delays a change.
+ *
+ * <p>Shared by all loops. A method that takes a loop runs on it; the others may take long, and are
+ * for a reader thread.
+ */
 final class Applications {
 
-  private static final long FULL_VERSION = 1;
-  private static final long VIP_VERSION = -1;
+  /** The {@code versions__delta} of the whole list. */
+  private static final long FULL_LIST_VERSION = 1;
+
+  /** The {@code versions__delta} of a virtual address, which tells that it has no deltas. */
+  private static final long VIP_LIST_VERSION = -1;
+
+  /** A string without its characters, and its place in a set. */
+  private static final int VIP_OVERHEAD_BYTES = 96;
+
+  /** The fields of a document that list virtual addresses, with commas. */
+  enum VipField {
+    PLAIN("vipAddress"),
+    SECURE("secureVipAddress");
+
+    private final String name;
+
+    VipField(String name) {
+      this.name = name;
+    }
+
+    /** Returns the addresses of a document, in lower case. */
+    private Stream<String> in(JsonObject document) {
+      String addresses = FoldedNames.fold(document.getString(name, ""));
+      return Stream.of(addresses.split(",")).map(String::strip);
+    }
+  }
+
+  /** A virtual address, in lower case. */
+  private record Vip(VipField field, String address) {
+    boolean isIn(JsonObject document) {
+      return field.in(document).anyMatch(address::equals);
+    }
+  }
+
+  // The keys of the caches. An application goes by its first service, and a null VIP means all.
+
+  private record ListKey(Format format, String user, @Nullable Vip vip) {}
+
+  private record ApplicationKey(Format format, String service, @Nullable Vip vip) {}
+
+  private record VipsKey(VipField field, String service) {}
 
   private final Namespace namespace;
   private final FoldedNames names = new FoldedNames();
-  private final Encodings<BodySegment> pieces = new Encodings<>();
-  private final Encodings<HttpReply> lists = new Encodings<>();
-  private final Encodings<Set<String>> vips = new Encodings<>();
+  private final Encodings<HttpReply> lists;
+  private final Encodings<EncodedApplication> applications;
+  private final Encodings<Set<String>> vipsOfApplications;
 
-  Applications(Namespace namespace) {
+  Applications(Namespace namespace, MemoryBudget budget) {
     this.namespace = namespace;
+    this.lists = new Encodings<>(budget, HttpReply::sizeBytes);
+    this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);
+    this.vipsOfApplications = new Encodings<>(budget, Applications::sizeBytes);
   }
 
-  /** Returns the whole list, on a loop. All requests of a user for one view share it. */
-  Future<HttpReply> all(RegistryAccess registry, Reading reading, Format format) {
-    return lists.get(
-        registry,
-        format.key() + reading.reader().user(),
-        reading.version(),
-        () -> all(reading, format));
+  private static long sizeBytes(Set<String> vips) {
+    return vips.stream().mapToLong(vip -> VIP_OVERHEAD_BYTES + 2L * vip.length()).sum();
   }
 
-  private HttpReply all(Reading reading, Format format) {
-    List<BodySegment> applications = new ArrayList<>();
-    for (List<Service> services : names.in(reading.view(), namespace).values()) {
-      if (isVisible(reading, services)) {
-        applications.add(piece(reading, services, format));
+  // Lists. All requests of a user for one state of the catalogue share a reply.
+
+  /** Returns the whole list. */
+  Future<HttpReply> all(DialectLoop loop, ListRequest request) {
+    Reading reading = request.reading();
+    ListKey key = new ListKey(request.format(), reading.userName(), null);
+    return lists.get(loop, key, reading.versionOfAll(), () -> encodeAll(request));
+  }
+
+  private HttpReply encodeAll(ListRequest request) {
+    List<EncodedApplication> encoded = new ArrayList<>();
+    for (List<Service> services : applicationsIn(request.reading())) {
+      if (isVisible(request.reading(), services)) {
+        encoded.add(encode(request, services, null));
       }
     }
-    return format.applications(FULL_VERSION, countsOf(reading), applications);
+    return listReply(request, FULL_LIST_VERSION, encoded);
   }
 
-  /** Returns null if the application has no instance. */
-  @Nullable HttpReply one(Reading reading, String app, Format format) {
-    List<Service> services = names.named(reading.view(), namespace, app);
-    return isVisible(reading, services)
-        ? format.oneApplication(piece(reading, services, format))
-        : null;
+  /** Returns the instances that have a virtual address, in any case. The list may be empty. */
+  Future<HttpReply> withVip(DialectLoop loop, ListRequest request, VipField field, String address) {
+    Reading reading = request.reading();
+    Vip vip = new Vip(field, FoldedNames.fold(address));
+    ListKey key = new ListKey(request.format(), reading.userName(), vip);
+    return lists.get(loop, key, reading.versionOfAll(), () -> encodeWithVip(request, vip));
   }
 
-  private static boolean isVisible(Reading reading, List<Service> services) {
-    return services.stream().anyMatch(service -> reading.selection().count(service).total() > 0);
+  private HttpReply encodeWithVip(ListRequest request, Vip vip) {
+    List<EncodedApplication> encoded = new ArrayList<>();
+    for (List<Service> services : applicationsIn(request.reading())) {
+      if (vipsOf(request.reading(), services, vip.field).contains(vip.address)) {
+        encoded.add(encode(request, services, vip));
+      }
+    }
+    return listReply(request, VIP_LIST_VERSION, encoded);
   }
 
-  private BodySegment piece(Reading reading, List<Service> services, Format format) {
-    String app = Documents.appOf(services.get(0).fullName());
-    return pieces.get(
-        format.key() + services.get(0).name(),
-        reading.version(services),
-        () -> format.application(app, documents(reading, services)));
+  private Set<String> vipsOf(Reading reading, List<Service> services, VipField field) {
+    return vipsOfApplications.get(
+        new VipsKey(field, services.get(0).name()),
+        reading.versionOf(services),
+        () -> documents(reading, services).flatMap(field::in).collect(Collectors.toSet()));
   }
 
-  private static List<JsonObject> documents(Reading reading, List<Service> services) {
-    return reading.instances(services).stream()
-        .map(named -> Documents.of(named, Documents.ADDED))
-        .toList();
+  private static HttpReply listReply(
+      ListRequest request, long version, List<EncodedApplication> encoded) {
+    StatusCounts counts = new StatusCounts();
+    encoded.forEach(application -> counts.addAll(application.counts()));
+    return request.format().listReply(version, counts.toHashCode(), encoded);
   }
 
-  /**
-   * Returns null if there is no such instance.
-   *
-   * @param app null for any
-   */
-  @Nullable HttpReply instance(Reading reading, @Nullable String app, String id, Format format) {
-    Collection<List<Service>> candidates =
-        app == null
-            ? names.in(reading.view(), namespace).values()
-            : List.of(names.named(reading.view(), namespace, app));
-    for (Service service : candidates.stream().flatMap(List::stream).toList()) {
-      for (String stored : List.of(RegistryAccess.segment(id), id)) {
-        for (Instance instance : service.withId(stored)) {
-          if (reading.selection().has(instance)) {
-            return format.instance(
-                200, Documents.of(new Named(service.fullName(), instance), Documents.ADDED));
+  // Single applications and instances. Each returns null if the caller sees no such thing.
+
+  @Nullable HttpReply application(ListRequest request, String app) {
+    List<Service> services = names.named(request.reading().view(), namespace, app);
+    if (!isVisible(request.reading(), services)) {
+      return null;
+    }
+    return request.format().applicationReply(encode(request, services, null));
+  }
+
+  @Nullable HttpReply instanceOfApplication(ListRequest request, String app, String id) {
+    return instanceAmong(request, names.named(request.reading().view(), namespace, app), id);
+  }
+
+  @Nullable HttpReply instance(ListRequest request, String id) {
+    List<Service> all = applicationsIn(request.reading()).stream().flatMap(List::stream).toList();
+    return instanceAmong(request, all, id);
+  }
+
+  private static @Nullable HttpReply instanceAmong(
+      ListRequest request, List<Service> services, String id) {
+    // An Eureka instance is stored under its escaped id, and any other is listed with its own.
+    List<String> storedIds = List.of(RegistryAccess.segment(id), id);
+    for (Service service : services) {
+      for (String storedId : storedIds) {
+        for (Instance instance : service.withId(storedId)) {
+          if (request.reading().selection().has(instance)) {
+            JsonObject document = Documents.of(new Named(service.fullName(), instance));
+            return request.format().instanceReply(200, document);
           }
         }
       }
@@ -108,58 +180,34 @@ final class Applications {
     return null;
   }
 
-  /**
-   * Lists the instances that have a virtual address.
-   *
-   * @param field that of the document with the addresses
-   */
-  HttpReply withVip(Reading reading, String field, String vip, Format format) {
-    String wanted = FoldedNames.fold(vip);
-    List<BodySegment> applications = new ArrayList<>();
-    Map<InstanceStatus, Integer> counts = new EnumMap<>(InstanceStatus.class);
-    for (List<Service> services : names.in(reading.view(), namespace).values()) {
-      Set<String> known =
-          vips.get(
-              field + "/" + services.get(0).name(),
-              reading.version(services),
-              () ->
-                  documents(reading, services).stream()
-                      .flatMap(document -> vipsOf(document, field))
-                      .collect(Collectors.toSet()));
-      if (known.contains(wanted)) {
-        List<JsonObject> found =
-            documents(reading, services).stream()
-                .filter(document -> vipsOf(document, field).anyMatch(wanted::equals))
-                .toList();
-        found.forEach(
-            one -> counts.merge(InstanceStatus.orUnknown(one.getValue("status")), 1, Integer::sum));
-        applications.add(format.application(Documents.appOf(services.get(0).fullName()), found));
-      }
-    }
-    return format.applications(VIP_VERSION, code(counts), applications);
+  // The services of an application.
+
+  private Collection<List<Service>> applicationsIn(Reading reading) {
+    return names.in(reading.view(), namespace).values();
   }
 
-  private static Stream<String> vipsOf(JsonObject document, String field) {
-    return Stream.of(FoldedNames.fold(document.getString(field, "")).split(",")).map(String::strip);
+  private static String nameOf(List<Service> services) {
+    return Documents.appOf(services.get(0).fullName());
   }
 
-  /** Returns what a client's copy must count if it is right. */
-  String countsOf(Reading reading) {
-    Map<InstanceStatus, Integer> counts = new EnumMap<>(InstanceStatus.class);
-    for (TreeCursor<Service> all = reading.view().servicesIn(namespace); all.next(); ) {
-      Tally tally = reading.selection().count(all.value());
-      for (Status status : Status.values()) {
-        if (tally.with(status) > 0) {
-          counts.merge(InstanceStatus.of(status), tally.with(status), Integer::sum);
-        }
-      }
-    }
-    return code(counts);
+  private static boolean isVisible(Reading reading, List<Service> services) {
+    return reading.selection().count(services).total() > 0;
   }
 
-  private static String code(Map<InstanceStatus, Integer> counts) {
-    StringBuilder code = new StringBuilder();
-    counts.forEach((status, count) -> code.append(status).append('_').append(count).append('_'));
-    return code.toString();
+  private EncodedApplication encode(
+      ListRequest request, List<Service> services, @Nullable Vip vip) {
+    String app = nameOf(services);
+    return applications.get(
+        new ApplicationKey(request.format(), services.get(0).name(), vip),
+        request.reading().versionOf(services),
+        () ->
+            request.encode(
+                app,
+                documents(request.reading(), services)
+                    .filter(document -> vip == null || vip.isIn(document))));
+  }
+
+  private static Stream<JsonObject> documents(Reading reading, List<Service> services) {
+    return reading.instances(services).stream().map(Documents::of);
   }
 }

@@ -11,84 +11,114 @@ import java.util.zip.CRC32;
 import java.util.zip.Deflater;
 
 /**
- * A part of a body, plain or compressed. Compressed ones refer to nothing outside themselves, so a
- * gzip stream can be joined from them, and only a part that has changed is compressed again.
+ * A part of a reply's body, plain or compressed. Immutable.
  *
- * @param crc CRC-32 of the plain bytes
- * @param shift what a CRC before this part is multiplied by: x to the power of its bits
+ * <p>Every client fetches the whole registry, and a change concerns one application. So each
+ * application is compressed by itself, into deflate blocks that refer to nothing outside them. A
+ * gzip stream (RFC 1952) is joined from such segments without compressing anything again:
+ *
+ * <pre>
+ *   header │ segment │ segment │ … │ empty last block │ CRC-32 of the text │ length of the text
+ * </pre>
+ *
+ * <p>The CRC of the whole text follows from those of the segments, as in zlib's {@code
+ * crc32_combine}.
+ *
+ * @param bytes the text in UTF-8, or its deflate blocks; frozen
+ * @param plainLength bytes of the text
+ * @param crc CRC-32 of the text; only for a compressed segment
+ * @param crcShift the factor by which this segment multiplies the CRC of the text before it: x to
+ *     the power of its length in bits
  */
-record BodySegment(byte[] bytes, int plainLength, int crc, int shift) {
+@SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
+record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) {
 
   private static final byte[] GZIP_HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, -1};
   private static final byte[] LAST_BLOCK = {1, 0, 0, -1, -1};
+  private static final int STORED_HEADER_BYTES = 5;
   private static final int CRC_POLYNOMIAL = 0xedb88320;
 
   /** The polynomial 1; CRC-32 keeps the lowest power in the highest bit. */
   private static final int ONE = 1 << 31;
 
-  /** A shorter text is stored, which needs no compressor. */
-  private static final int MIN_COMPRESSED_BYTES = 256;
+  /** A shorter text goes into a stored block, which needs no compressor. */
+  private static final int MIN_DEFLATED_BYTES = 256;
 
-  static BodySegment of(String text, boolean gzip) {
+  static BodySegment plain(String text) {
     byte[] plain = text.getBytes(UTF_8);
-    if (!gzip) {
-      return new BodySegment(plain, plain.length, 0, 0);
-    }
+    return new BodySegment(plain, plain.length, 0, 0);
+  }
+
+  static BodySegment compressed(String text) {
+    byte[] plain = text.getBytes(UTF_8);
     CRC32 crc = new CRC32();
     crc.update(plain);
-    byte[] blocks = plain.length < MIN_COMPRESSED_BYTES ? stored(plain) : deflated(plain);
-    return new BodySegment(blocks, plain.length, (int) crc.getValue(), shiftOf(plain.length));
+    byte[] blocks = plain.length < MIN_DEFLATED_BYTES ? stored(plain) : deflated(plain);
+    return new BodySegment(blocks, plain.length, (int) crc.getValue(), crcShiftOf(plain.length));
+  }
+
+  /** Returns the parts of a body that consists of {@link #plain} segments. */
+  static List<byte[]> joinPlain(List<BodySegment> segments) {
+    return segments.stream().map(BodySegment::bytes).toList();
+  }
+
+  /** Returns the parts of the gzip stream that consists of {@link #compressed} segments. */
+  static List<byte[]> joinCompressed(List<BodySegment> segments) {
+    List<byte[]> body = new ArrayList<>(segments.size() + 2);
+    body.add(GZIP_HEADER);
+    int crc = 0;
+    int length = 0;
+    for (BodySegment segment : segments) {
+      body.add(segment.bytes);
+      crc = multiply(crc, segment.crcShift) ^ segment.crc;
+      length += segment.plainLength;
+    }
+    byte[] end = new byte[LAST_BLOCK.length + 2 * Integer.BYTES];
+    littleEndian(end).put(LAST_BLOCK).putInt(crc).putInt(length);
+    body.add(end);
+    return body;
   }
 
   private static byte[] stored(byte[] plain) {
-    return ByteBuffer.allocate(5 + plain.length)
-        .order(ByteOrder.LITTLE_ENDIAN)
+    byte[] block = new byte[STORED_HEADER_BYTES + plain.length];
+    littleEndian(block)
         .put((byte) 0)
         .putShort((short) plain.length)
         .putShort((short) ~plain.length)
-        .put(plain)
-        .array();
+        .put(plain);
+    return block;
   }
 
+  private static ByteBuffer littleEndian(byte[] target) {
+    return ByteBuffer.wrap(target).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  /** A sync flush ends the blocks at a byte boundary, and marks none of them as the last. */
   private static byte[] deflated(byte[] plain) {
-    Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
+    Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, /* nowrap= */ true);
     try {
       deflater.setInput(plain);
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       byte[] buffer = new byte[8 << 10];
-      for (int count = buffer.length; count == buffer.length; out.write(buffer, 0, count)) {
+      int count;
+      do {
         count = deflater.deflate(buffer, 0, buffer.length, Deflater.SYNC_FLUSH);
-      }
+        out.write(buffer, 0, count);
+      } while (count == buffer.length);
       return out.toByteArray();
     } finally {
       deflater.end();
     }
   }
 
-  /** Returns the body that parts make, all of which are compressed or none. */
-  static List<byte[]> join(List<BodySegment> pieces, boolean gzip) {
-    if (!gzip) {
-      return pieces.stream().map(BodySegment::bytes).toList();
-    }
-    List<byte[]> body = new ArrayList<>(pieces.size() + 2);
-    body.add(GZIP_HEADER);
-    int crc = 0;
-    int length = 0;
-    for (BodySegment piece : pieces) {
-      body.add(piece.bytes);
-      crc = multiply(crc, piece.shift) ^ piece.crc;
-      length += piece.plainLength;
-    }
-    ByteBuffer end = ByteBuffer.allocate(LAST_BLOCK.length + 8).order(ByteOrder.LITTLE_ENDIAN);
-    body.add(end.put(LAST_BLOCK).putInt(crc).putInt(length).array());
-    return body;
-  }
-
-  private static int shiftOf(int length) {
+  /** Raises x to the power of 8 × {@code length}, by repeated squaring. */
+  private static int crcShiftOf(int length) {
     int result = ONE;
     int power = ONE >>> Byte.SIZE;
     for (int rest = length; rest != 0; rest >>>= 1) {
-      result = (rest & 1) == 0 ? result : multiply(result, power);
+      if ((rest & 1) != 0) {
+        result = multiply(result, power);
+      }
       power = multiply(power, power);
     }
     return result;
@@ -97,11 +127,18 @@ record BodySegment(byte[] bytes, int plainLength, int crc, int shift) {
   /** Multiplies two polynomials, modulo that of CRC-32. */
   private static int multiply(int left, int right) {
     int product = 0;
-    int shifted = right;
+    int term = right;
     for (int rest = left; rest != 0; rest <<= 1) {
-      product ^= rest < 0 ? shifted : 0;
-      shifted = (shifted >>> 1) ^ ((shifted & 1) == 0 ? 0 : CRC_POLYNOMIAL);
+      if ((rest & ONE) != 0) {
+        product ^= term;
+      }
+      term = timesX(term);
     }
     return product;
+  }
+
+  private static int timesX(int polynomial) {
+    boolean overflows = (polynomial & 1) != 0;
+    return overflows ? (polynomial >>> 1) ^ CRC_POLYNOMIAL : polynomial >>> 1;
   }
 }

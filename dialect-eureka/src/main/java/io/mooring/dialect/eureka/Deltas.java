@@ -3,11 +3,16 @@ package io.mooring.dialect.eureka;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.History;
 import io.mooring.catalogue.Namespace;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.Encodings;
-import io.mooring.dialect.HttpReply;
-import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Permissions;
 import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.RegistryAccess.Version;
+import io.mooring.dialect.eureka.Documents.ActionType;
+import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -17,121 +22,144 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of the last three minutes. Any thread.
+ * Answers {@code apps/delta}: each instance that has changed in the last three minutes, once, in
+ * its latest state. Shared by all loops.
  *
  * <p>A delta has no cursor, and its hash code only counts statuses: a client that has missed a
- * replaced instance would keep the dead address for good. So a delta carries a code that no list
- * can have whenever it may be incomplete, and for each client now and then. The client then fetches
- * the whole list.
+ * replaced instance would keep the dead address for good. So whenever {@link DeltaCoverage} doubts
+ * that a delta is enough for a client, the delta has a code that no list can have. The client then
+ * fetches the whole list.
  */
 final class Deltas {
 
-  static final String RESYNC = "RESYNC";
+  /** Eureka's {@code retentionTimeInMSInDeltaQueue}. */
+  static final long WINDOW_MS = TimeUnit.MINUTES.toMillis(3);
 
-  private static final long WINDOW_MS = TimeUnit.MINUTES.toMillis(3);
+  private static final String RESYNC_CODE = "RESYNC";
 
   /** The window's start moves in steps, so that its encoding lasts. */
   private static final long STEP_MS = TimeUnit.SECONDS.toMillis(10);
 
-  /** Clients fetch every 30 s, and one of so many fetches is a whole one. */
-  private static final long FETCH_MS = TimeUnit.SECONDS.toMillis(30);
+  /** What the hash code of a delta makes its client do. */
+  enum Advice {
+    /** Compare the counts, and fetch the whole list only if they differ. */
+    COMPARE,
+    /** Fetch the whole list. */
+    RESYNC
+  }
 
-  private static final int FETCHES_PER_RESYNC = 20;
+  // The keys and versions of the caches.
 
-  /** When the history was first seen to begin after a revision. */
-  private record Gap(long revision, long seenMs) {}
+  private record ReplyKey(Format format, Advice advice, String user) {}
+
+  private record ReplyVersion(long windowStartMs, Version catalogue) {}
+
+  private record ApplicationKey(Format format, String app) {}
+
+  /**
+   * Identifies the changes of an application: the window only gains newer ones and loses older.
+   *
+   * @param permissions null if the caller sees all of them, like any other such caller
+   */
+  private record ApplicationVersion(
+      long newestRevision, int changeCount, @Nullable Permissions permissions) {}
 
   private final Namespace namespace;
-  private final Applications applications;
-  private final Encodings<BodySegment> pieces = new Encodings<>();
-  private final Encodings<HttpReply> replies = new Encodings<>();
-  private final AtomicReference<Gap> gap = new AtomicReference<>(new Gap(-1, 0));
+  private final Encodings<HttpReply> replies;
+  private final Encodings<EncodedApplication> applications;
 
-  Deltas(Namespace namespace, Applications applications) {
+  Deltas(Namespace namespace, MemoryBudget budget) {
     this.namespace = namespace;
-    this.applications = applications;
-  }
-
-  /** Returns a time since which a history has every change. */
-  long observe(History history, long nowMs) {
-    long after = history.completeAfter();
-    long seenMs =
-        gap.updateAndGet(old -> old.revision < after ? new Gap(after, nowMs) : old).seenMs;
-    long first = history.firstAfter(after);
-    return first == history.end() ? seenMs : Math.min(seenMs, history.get(first).unixMs());
-  }
-
-  static boolean isResyncTurn(String client, long nowMs) {
-    return Math.floorMod(nowMs / FETCH_MS + client.hashCode(), FETCHES_PER_RESYNC) == 0;
+    this.replies = new Encodings<>(budget, HttpReply::sizeBytes);
+    this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);
   }
 
   /** Returns the delta, on a loop. All requests of a user for one view and window share it. */
-  Future<HttpReply> delta(RegistryAccess registry, Reading reading, String client, Format format) {
-    long nowMs = registry.unixMs();
-    long fromMs = (nowMs - WINDOW_MS) / STEP_MS * STEP_MS;
-    boolean whole =
-        observe(reading.view().history(), nowMs) <= nowMs - WINDOW_MS
-            && !isResyncTurn(client, nowMs);
+  Future<HttpReply> delta(DialectLoop loop, ListRequest request, Advice advice, long nowMs) {
+    long windowStartMs = (nowMs - WINDOW_MS) / STEP_MS * STEP_MS;
+    Reading reading = request.reading();
     return replies.get(
-        registry,
-        format.key() + whole + reading.reader().user(),
-        fromMs + "," + reading.version(),
-        () -> encode(reading, fromMs, whole, format));
+        loop,
+        new ReplyKey(request.format(), advice, reading.userName()),
+        new ReplyVersion(windowStartMs, reading.versionOfAll()),
+        () -> encode(request, advice, windowStartMs));
   }
 
-  private HttpReply encode(Reading reading, long fromMs, boolean whole, Format format) {
-    History history = reading.view().history();
-    Map<String, List<Change>> byApp = new TreeMap<>();
-    Set<String> partly = new HashSet<>();
-    for (long number = history.end() - 1;
-        number >= history.start() && history.get(number).unixMs() >= fromMs;
-        number--) {
-      Change change = history.get(number);
-      Change seen = reading.selection().view(change, namespace, null);
+  private HttpReply encode(ListRequest request, Advice advice, long windowStartMs) {
+    Reading reading = request.reading();
+    Map<String, List<Change>> visibleByApp = new TreeMap<>();
+    Set<String> partlyHiddenApps = new HashSet<>();
+    for (Change change : newestFirst(reading.view().history(), windowStartMs)) {
       String app = Documents.appOf(change.service());
-      if (seen != null) {
-        byApp.computeIfAbsent(app, any -> new ArrayList<>()).add(seen);
+      Change visible = reading.visible(change, namespace);
+      if (visible != null) {
+        visibleByApp.computeIfAbsent(app, any -> new ArrayList<>()).add(visible);
       }
-      if (!change.equals(seen)) {
-        partly.add(app);
+      if (!change.equals(visible)) {
+        partlyHiddenApps.add(app);
       }
     }
-    List<BodySegment> changed = new ArrayList<>();
-    byApp.forEach(
+
+    List<EncodedApplication> encoded = new ArrayList<>();
+    visibleByApp.forEach(
         (app, changes) -> {
-          String version =
-              changes.get(0).revision()
-                  + ":"
-                  + changes.size()
-                  + ":"
-                  + (partly.contains(app) ? reading.user() : "");
-          changed.add(
-              pieces.get(
-                  format.key() + app, version, () -> format.application(app, latest(changes))));
+          Permissions permissions = partlyHiddenApps.contains(app) ? reading.permissions() : null;
+          encoded.add(
+              applications.get(
+                  new ApplicationKey(request.format(), app),
+                  new ApplicationVersion(changes.get(0).revision(), changes.size(), permissions),
+                  () -> request.encode(app, latestStates(changes))));
         });
-    return format.applications(
-        reading.view().revision(), whole ? applications.countsOf(reading) : RESYNC, changed);
+
+    String hashCode =
+        switch (advice) {
+          case COMPARE -> StatusCounts.of(reading.count(namespace)).toHashCode();
+          case RESYNC -> RESYNC_CODE;
+        };
+    // Python's client skips a delta with the version and the code of the last one.
+    return request.format().listReply(reading.view().revision(), hashCode, encoded);
   }
 
-  /** Returns each instance once. Those that left come first, for clients that go by the address. */
-  private static List<JsonObject> latest(List<Change> newestFirst) {
+  private static List<Change> newestFirst(History history, long fromMs) {
+    List<Change> changes = new ArrayList<>();
+    for (long number = history.end() - 1; number >= history.start(); number--) {
+      Change change = history.get(number);
+      if (change.unixMs() < fromMs) {
+        break;
+      }
+      changes.add(change);
+    }
+    return changes;
+  }
+
+  /**
+   * Returns each instance once. Those that left come first: JavaScript's client tells instances
+   * apart by their addresses, and would otherwise remove a successor at the same one.
+   */
+  private static Stream<JsonObject> latestStates(List<Change> newestFirst) {
     Set<String> ids = new HashSet<>();
-    List<JsonObject> left = new ArrayList<>();
-    List<JsonObject> present = new ArrayList<>();
+    List<Change> departures = new ArrayList<>();
+    List<Change> others = new ArrayList<>();
     for (Change change : newestFirst) {
-      if (ids.add(change.instance().id())) {
-        Named named = new Named(change.service(), change.instance());
-        if (change.after() == null) {
-          left.add(Documents.of(named, "DELETED"));
-        } else {
-          present.add(Documents.of(named, change.before() == null ? Documents.ADDED : "MODIFIED"));
-        }
+      if (!ids.add(change.instance().id())) {
+        continue;
+      }
+      if (change.after() == null) {
+        departures.add(change);
+      } else {
+        others.add(change);
       }
     }
-    left.addAll(present);
-    return left;
+    List<Change> ordered = new ArrayList<>(departures);
+    ordered.addAll(others);
+    return ordered.stream().map(Deltas::document);
+  }
+
+  private static JsonObject document(Change change) {
+    return Documents.of(new Named(change.service(), change.instance()), ActionType.of(change));
   }
 }

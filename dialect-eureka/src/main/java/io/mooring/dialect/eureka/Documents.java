@@ -1,21 +1,36 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Named;
 import io.vertx.core.json.JsonObject;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes an instance of any protocol as Eureka's server does. No field may be added: Spring drops a
- * whole list for one that it does not know.
+ * whole list for one that it does not know. Any thread.
  */
 final class Documents {
 
-  static final String ADDED = "ADDED";
+  private static final int HTTPS_PORT = 443;
+
+  /** What a delta says has happened to an instance. Any other reply says {@link #ADDED}. */
+  enum ActionType {
+    ADDED,
+    /** JavaScript's client ignores {@link #ADDED} for an instance that it has. */
+    MODIFIED,
+    DELETED;
+
+    static ActionType of(Change change) {
+      if (change.after() == null) {
+        return DELETED;
+      }
+      return change.before() == null ? ADDED : MODIFIED;
+    }
+  }
 
   private Documents() {}
 
@@ -25,69 +40,76 @@ final class Documents {
 
   /** Returns the id by which Eureka's clients know a document. */
   static String idOf(JsonObject document) {
-    return document.containsKey("instanceId")
-        ? document.getString("instanceId")
-        : Registration.parse(document).id();
+    if (document.containsKey("instanceId")) {
+      return document.getString("instanceId");
+    }
+    return Registration.parse(document).id();
   }
 
-  static JsonObject of(RegistryAccess.Named named, String action) {
+  /** Returns a new document, which the caller may change. */
+  static JsonObject of(Named named) {
+    return of(named, ActionType.ADDED);
+  }
+
+  static JsonObject of(Named named, ActionType action) {
     Instance instance = named.instance();
-    InstanceDetails kept = InstanceDetails.of(instance);
-    JsonObject json = kept == null ? null : registered(kept);
-    if (json == null) {
-      json = foreign(named.service(), instance);
+    InstanceDetails details = InstanceDetails.of(instance);
+    JsonObject document;
+    InstanceStatus override = InstanceStatus.NO_OVERRIDE;
+    long registeredMs = 0;
+    // A peer takes a document only if its timestamp has not fallen, and revisions only grow.
+    long dirtyMs = instance.modRevision();
+    if (details == null) {
+      document = derivedFields(named);
+    } else {
+      document = registeredFields(named, details);
+      override = details.override();
+      registeredMs = details.registeredMs();
+      dirtyMs = details.dirtyMs();
     }
-    long sinceMs = kept == null ? 0 : kept.sinceMs();
-    // A peer takes a document only if its time has not fallen, and revisions only grow.
-    String dirty = Long.toString(kept == null ? instance.modRevision() : kept.dirtyMs());
-    json.getJsonObject("leaseInfo")
-        .put("registrationTimestamp", sinceMs)
-        .put("lastRenewalTimestamp", sinceMs)
+    document
+        .getJsonObject("leaseInfo")
+        .put("registrationTimestamp", registeredMs)
+        .put("lastRenewalTimestamp", registeredMs) // heartbeats write nothing
         .put("evictionTimestamp", 0)
-        .put("serviceUpTimestamp", sinceMs);
-    return json.put("status", InstanceStatus.of(instance.status()).name())
-        .put("overriddenStatus", (kept == null ? InstanceStatus.UNKNOWN : kept.override()).name())
+        .put("serviceUpTimestamp", registeredMs);
+    return document
+        .put("status", InstanceStatus.of(instance.status()).name())
+        .put("overriddenStatus", override.name())
         .put("metadata", Registration.toJson(instance.metadata()))
-        .put("lastUpdatedTimestamp", dirty)
-        .put("lastDirtyTimestamp", dirty)
-        .put("actionType", action);
+        .put("lastUpdatedTimestamp", Long.toString(dirtyMs))
+        .put("lastDirtyTimestamp", Long.toString(dirtyMs))
+        .put("actionType", action.name());
   }
 
   /** Checks the fields again, since a value written by hand must not break every client's list. */
-  private static @Nullable JsonObject registered(InstanceDetails kept) {
+  private static JsonObject registeredFields(Named named, InstanceDetails details) {
     try {
-      return Registration.parse(kept.fields()).fields();
+      return Registration.parse(details.fields()).fields();
     } catch (EtcdException malformed) {
-      return null;
+      return derivedFields(named);
     }
   }
 
-  private static JsonObject foreign(ServiceName service, Instance instance) {
-    Endpoint endpoint = instance.webEndpoint();
-    boolean secure = endpoint.scheme().equals("https");
+  /** Describes an instance by the fields that all protocols have. */
+  private static JsonObject derivedFields(Named named) {
+    Instance instance = named.instance();
+    Endpoint web = instance.webEndpoint();
+    boolean secure = web.scheme().equals("https");
+    String homePage = (secure ? "https://" : "http://") + web.address() + "/";
     return new JsonObject()
         .put("instanceId", instance.id())
-        .put("hostName", endpoint.host())
-        .put("app", appOf(service))
-        .put("ipAddr", instance.ip() == null ? endpoint.host() : instance.endpoint().host())
-        .put("port", Registration.port(endpoint.port(), !secure))
-        .put("securePort", Registration.port(secure ? endpoint.port() : 443, secure))
+        .put("hostName", web.host())
+        .put("app", appOf(named.service()))
+        .put("ipAddr", instance.ip() == null ? web.host() : instance.endpoint().host())
+        .put("port", Registration.port(web.port(), !secure))
+        .put("securePort", Registration.port(secure ? web.port() : HTTPS_PORT, secure))
         .put("countryId", 1)
-        .put(
-            "dataCenterInfo",
-            JsonObject.of("@class", Registration.OWN_DATA_CENTER, "name", "MyOwn"))
-        .put("leaseInfo", usualLease())
-        .put("homePageUrl", (secure ? "https://" : "http://") + endpoint.address() + "/")
-        .put("vipAddress", service.name())
-        .put("secureVipAddress", service.name())
+        .put("dataCenterInfo", Registration.ownDataCenter())
+        .put("leaseInfo", Registration.defaultLease())
+        .put("homePageUrl", homePage)
+        .put("vipAddress", named.service().name())
+        .put("secureVipAddress", named.service().name())
         .put("isCoordinatingDiscoveryServer", "false");
-  }
-
-  static JsonObject usualLease() {
-    return JsonObject.of(
-        "renewalIntervalInSecs",
-        Registration.DEFAULT_INTERVAL_SECONDS,
-        "durationInSecs",
-        Registration.DEFAULT_DURATION_SECONDS);
   }
 }

@@ -1,13 +1,19 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.Namespace;
-import io.mooring.config.DialectSettings;
 import io.mooring.dialect.Dialect;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Serves Eureka's clients, and is a peer of Eureka's servers. */
 public final class EurekaDialect implements Dialect {
+
+  /** Changes that follow each other faster go to a peer in one batch. */
+  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   @Override
   public String name() {
@@ -15,26 +21,34 @@ public final class EurekaDialect implements Dialect {
   }
 
   @Override
-  public Server open(DialectSettings settings) {
-    Applications applications = new Applications(Namespace.of(settings.namespace()));
-    Deltas deltas = new Deltas(Namespace.of(settings.namespace()), applications);
-    List<Peer.Address> peers =
+  public ApiFactory open(Settings settings) {
+    Namespace namespace = settings.namespace();
+    ReadRoutes.Shared lists =
+        new ReadRoutes.Shared(
+            new Applications(namespace, settings.budget()),
+            new Deltas(namespace, settings.budget()),
+            new DeltaCoverage());
+    List<PeerClient.Address> peers =
         Stream.of(settings.option(EurekaFlags.PEERS).split(","))
             .filter(url -> !url.isEmpty())
-            .map(Peer.Address::parse)
+            .map(PeerClient.Address::parse)
             .toList();
-    return (registry, first) -> {
-      deltas.observe(registry.view().history(), registry.unixMs());
-      return new EurekaRoutes(
-          registry,
-          applications,
-          deltas,
-          new Instances(registry, Namespace.of(settings.namespace())),
-          first
-              ? peers.stream()
-                  .map(url -> Peer.start(registry, Namespace.of(settings.namespace()), url))
-                  .toList()
-              : List.of());
+    return (registry, loop) -> {
+      if (loop.isFirst()) {
+        lists.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
+        peers.forEach(address -> replicate(registry, loop, namespace, address));
+      }
+      return new EurekaApi(
+          new ReadRoutes(registry, loop, lists),
+          new WriteRoutes(new Instances(registry, namespace)));
     };
+  }
+
+  private static void replicate(
+      RegistryAccess registry, DialectLoop loop, Namespace namespace, PeerClient.Address address) {
+    CatalogueCursor cursor = loop.cursor();
+    Peer peer = new Peer(namespace, cursor, new PeerClient(loop, address), registry::unixMs);
+    loop.onChange(cursor, GATHER_NS, peer::catalogueChanged);
+    loop.whileLeading(Peer.TICK_NS, peer);
   }
 }

@@ -1,19 +1,20 @@
 package io.mooring.dialect.eureka;
 
-import io.mooring.config.DialectFlags;
-import io.mooring.config.Flag;
+import io.mooring.dialect.Flags;
 import java.util.List;
 
 /** The flags of Eureka's protocol. */
-public final class EurekaFlags implements DialectFlags {
+public final class EurekaFlags extends Flags {
 
   static final String NAME = "eureka";
   static final String PEERS = "peers";
 
+  private static final String LOGIN = "([\\w.~!$&'()*+;=:-]++|%[0-9A-Fa-f]{2})++@";
+  private static final String HOST = "[A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+]";
+  private static final String PORT = "6[0-4][0-9]{3}|65[0-4][0-9]{2}|[1-5]?[0-9]{1,4}";
+  private static final String PATH = "/[\\w./-]*";
   private static final String URL =
-      "https?://(([\\w.~!$&'()*+;=:-]++|%[0-9A-Fa-f]{2})++@)?"
-          + "([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+])"
-          + "(:(6[0-4][0-9]{3}|65[0-4][0-9]{2}|[1-5]?[0-9]{1,4}))?(/[\\w./-]*)?";
+      "https?://(%s)?(%s)(:(%s))?(%s)?".formatted(LOGIN, HOST, PORT, PATH);
 
   @Override
   public String name() {
@@ -23,9 +24,8 @@ public final class EurekaFlags implements DialectFlags {
   @Override
   public List<Option> options() {
     return List.of(
-        new Option(
+        secret(
             PEERS,
-            Flag.Kind.SECRET,
             "",
             "URLs of all Eureka servers that get Mooring's instances, with commas",
             "(" + URL + "(," + URL + ")*)?",

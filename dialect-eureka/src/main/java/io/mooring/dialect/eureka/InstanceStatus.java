@@ -4,23 +4,30 @@ import io.mooring.catalogue.Status;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The statuses of Eureka, in the alphabetical order that its hash code needs. */
+/** The statuses of Eureka, in the alphabetical order that {@link StatusCounts} needs. */
 enum InstanceStatus {
   DOWN(Status.DOWN),
   OUT_OF_SERVICE(Status.DRAINED),
   STARTING(Status.STARTING),
-  /** As an override it stands for none. */
   UNKNOWN(Status.DOWN),
   UP(Status.UP);
 
-  final Status inCatalogue;
+  /** The override of an instance that has none, as Eureka writes it. */
+  static final InstanceStatus NO_OVERRIDE = UNKNOWN;
+
+  private final Status inCatalogue;
 
   InstanceStatus(Status inCatalogue) {
     this.inCatalogue = inCatalogue;
   }
 
   static InstanceStatus of(Status status) {
-    return status == Status.DRAINED ? OUT_OF_SERVICE : valueOf(status.name());
+    return switch (status) {
+      case UP -> UP;
+      case STARTING -> STARTING;
+      case DOWN -> DOWN;
+      case DRAINED -> OUT_OF_SERVICE;
+    };
   }
 
   /** Returns the status with a name in any case, or null. */
@@ -33,13 +40,17 @@ enum InstanceStatus {
     return null;
   }
 
+  /** Like {@link #named}; any other word is {@link #UNKNOWN}, as in Eureka. */
   static InstanceStatus orUnknown(@Nullable Object text) {
     return Objects.requireNonNullElse(named(text), UNKNOWN);
   }
 
-  /** Returns what callers see of an instance with this own status. */
-  Status under(InstanceStatus override) {
-    boolean ready = this == UP || this == OUT_OF_SERVICE;
-    return ready && override != UNKNOWN ? override.inCatalogue : inCatalogue;
+  Status inCatalogue() {
+    return inCatalogue;
+  }
+
+  /** Returns whether an instance that reports this status is able to take traffic. */
+  boolean isReady() {
+    return this == UP || this == OUT_OF_SERVICE;
   }
 }

@@ -6,26 +6,80 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.control.InstanceRegistrar;
-import io.mooring.dialect.Exchange;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.service.call.CallContext;
+import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What clients and peers do to an instance. Each result is a status code. Confined to its loop. */
+/**
+ * What Eureka's clients and servers do to an instance, whether by a request or by an item of a
+ * {@link PeerBatch}. Each call is safe to repeat. Confined to its loop.
+ *
+ * <p>An instance belongs to the {@link Sender} that registered it last. A heartbeat of its own
+ * takes it over from a peer, which is how a service moves here.
+ */
 final class Instances {
 
-  static final int OK = 200;
-  static final int UNKNOWN = 404;
+  /** How a call has ended, unless it has failed. */
+  enum Outcome {
+    DONE(200),
+    /** After a heartbeat, the sender registers again. */
+    NOT_FOUND(404),
+    /** A peer's document is older than the stored one, which it gets with the reply. */
+    OUTDATED(409);
 
-  /** A peer's copy of the instance is older. */
-  static final int OUTDATED = 409;
+    private final int statusCode;
+
+    Outcome(int statusCode) {
+      this.statusCode = statusCode;
+    }
+
+    int statusCode() {
+      return statusCode;
+    }
+
+    private static Outcome doneIf(boolean found) {
+      return found ? DONE : NOT_FOUND;
+    }
+  }
+
+  /**
+   * What a heartbeat says about the sender's document.
+   *
+   * @param dirtyMs its {@code lastDirtyTimestamp}; 0 if the heartbeat has none
+   * @param status null if the heartbeat has none
+   */
+  record Heartbeat(long dirtyMs, @Nullable InstanceStatus status, Sender sender) {
+
+    /** Reads the parameters of a query, or an item of a batch. */
+    static Heartbeat parse(Fields sent, Sender sender) {
+      return new Heartbeat(
+          Registration.dirtyMsOf(sent), InstanceStatus.named(sent.value("status")), sender);
+    }
+
+    /** Returns whether the sender has a change that was lost on its way here. */
+    private boolean isNewerThan(InstanceDetails.Summary stored) {
+      if (dirtyMs != stored.dirtyMs()) {
+        return dirtyMs > stored.dirtyMs();
+      }
+      // An override leaves the timestamp as it is, and a peer does not repeat one that was lost.
+      boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
+      return bothOfPeer && status != null && status.inCatalogue() != stored.status();
+    }
+
+    private boolean isOlderThan(InstanceDetails.Summary stored) {
+      return dirtyMs != 0 && dirtyMs < stored.dirtyMs();
+    }
+  }
 
   private final RegistryAccess registry;
   private final Namespace namespace;
@@ -35,155 +89,152 @@ final class Instances {
     this.namespace = namespace;
   }
 
+  /** Returns the name in the catalogue, or throws if there can be none. */
   InstanceName nameOf(String app, String id) {
-    InstanceName name =
-        new InstanceName(
-            new ServiceName(namespace, FoldedNames.fold(app)), RegistryAccess.segment(id));
-    if (!ServiceName.isSegment(name.service().name()) || !ServiceName.isSegment(name.id())) {
+    ServiceName service = new ServiceName(namespace, FoldedNames.fold(app));
+    InstanceName name = new InstanceName(service, RegistryAccess.segment(id));
+    if (!ServiceName.isSegment(service.name()) || !ServiceName.isSegment(name.id())) {
       throw Exchange.invalid("an app or an id must be text; an app has no slash");
     }
     return name;
   }
 
-  Future<Integer> register(CallContext context, Registration sent, boolean fromPeer) {
-    InstanceName name = nameOf(sent.app(), sent.id());
-    long nowMs = registry.unixMs();
-    long dirtyMs = sent.dirtyMs() == 0 ? nowMs : sent.dirtyMs();
-    InstanceRegistrar.Edit replace =
-        stored -> {
-          InstanceDetails old = ours(stored);
-          if (stored != null && old != null && old.dirtyMs() > dirtyMs) {
-            return stored.ownLease(sent.ttlSeconds());
-          }
-          InstanceStatus override =
-              old == null
-                      || old.override() == InstanceStatus.UNKNOWN
-                      || (fromPeer && old.fromPeer())
-                  ? sent.override()
-                  : old.override();
-          long sinceMs = old == null ? nowMs : old.sinceMs();
-          // A peer's document has the status with its override applied.
-          boolean overridden =
-              fromPeer
-                  && sent.status() == InstanceStatus.OUT_OF_SERVICE
-                  && sent.override() == sent.status();
-          InstanceStatus own = overridden ? InstanceStatus.UP : sent.status();
-          return new InstanceDetails(sent.fields(), own, override, dirtyMs, sinceMs, fromPeer)
-              .into(Draft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
-              .ownLease(sent.ttlSeconds());
-        };
-    return registry.edit(context, name, replace).map(OK);
-  }
-
-  private static @Nullable InstanceDetails ours(@Nullable Draft stored) {
-    InstanceDetails kept = InstanceDetails.of(stored);
-    if (stored != null && kept == null) {
-      throw Exchange.invalid("this instance is registered through another protocol");
-    }
-    return kept;
-  }
-
-  /**
-   * What a heartbeat says.
-   *
-   * @param dirtyMs the time of the sender's document; 0 if it says none
-   * @param status what the sender shows; null if it says none
-   */
-  record Heartbeat(long dirtyMs, @Nullable InstanceStatus status, boolean fromPeer) {
-
-    /** Returns whether the sender has a document that we have missed. */
-    boolean isAheadOf(InstanceDetails.Summary kept) {
-      // An override leaves the time as it is, and a peer does not repeat one that was lost.
-      boolean otherStatus = status != null && status.inCatalogue != kept.status();
-      return dirtyMs > kept.dirtyMs()
-          || (fromPeer && kept.fromPeer() && dirtyMs == kept.dirtyMs() && otherStatus);
-    }
-  }
-
-  /** Renews the lease, and writes nothing unless the instance has just left its Eureka server. */
-  Future<Integer> heartbeat(CallContext context, InstanceName name, Heartbeat sent) {
-    return renew(context, name, registry.view(), sent)
-        .compose(
-            code ->
-                code != UNKNOWN
-                    ? Future.succeededFuture(code)
-                    : registry
-                        .read(context, true)
-                        .compose(sure -> renew(context, name, sure.view(), sent)));
-  }
-
-  private Future<Integer> renew(
-      CallContext context, InstanceName name, CatalogueView view, Heartbeat sent) {
-    Instance instance = view.instance(name);
-    InstanceDetails.Summary kept = InstanceDetails.Summary.of(instance);
-    if (instance == null || kept == null || instance.leaseId() == 0 || sent.isAheadOf(kept)) {
-      return Future.succeededFuture(UNKNOWN);
-    }
-    return registry
-        .registrar()
-        .renewLease(context, instance.leaseId())
-        .compose(
-            alive -> {
-              if (alive && kept.fromPeer() && !sent.fromPeer) {
-                return change(context, name, (draft, old) -> old.local().into(draft));
-              }
-              boolean outdated =
-                  sent.fromPeer && sent.dirtyMs != 0 && sent.dirtyMs < kept.dirtyMs();
-              return Future.succeededFuture(!alive ? UNKNOWN : outdated ? OUTDATED : OK);
-            });
-  }
-
-  /** A peer does not cancel an instance that has moved here: that may be a late farewell. */
-  Future<Integer> cancel(CallContext context, InstanceName name, boolean fromPeer) {
-    AtomicLong lease = new AtomicLong();
-    return change(
-            context,
-            name,
-            (draft, kept) -> {
-              boolean stays = fromPeer && !kept.fromPeer();
-              lease.set(stays ? 0 : draft.leaseId());
-              return stays ? draft : null;
-            })
-        .compose(
-            code ->
-                code == OK && lease.get() != 0
-                    ? registry.store().release(context, lease.get()).map(code)
-                    : Future.succeededFuture(code));
-  }
-
-  /** Sets the override; {@link InstanceStatus#UNKNOWN} removes it. */
-  Future<Integer> override(CallContext context, InstanceName name, InstanceStatus status) {
-    return change(context, name, (draft, kept) -> kept.withOverride(status).into(draft));
-  }
-
-  Future<Integer> merge(CallContext context, InstanceName name, Map<String, List<String>> entries) {
-    return change(
-        context,
-        name,
-        (draft, kept) -> {
-          entries.forEach((key, values) -> draft.metadata().put(key, values.get(0)));
-          return draft;
-        });
-  }
-
-  private interface Update {
-    @Nullable Draft apply(Draft stored, InstanceDetails kept);
-  }
-
-  private Future<Integer> change(CallContext context, InstanceName name, Update update) {
-    InstanceRegistrar.Edit edit =
-        stored -> {
-          InstanceDetails kept = ours(stored);
-          return stored == null || kept == null ? null : update.apply(stored, kept);
-        };
-    return registry.edit(context, name, edit).map(existed -> existed ? OK : UNKNOWN);
-  }
-
   /** Returns the document that this member has of an instance, or null. Checks no permission. */
   @Nullable JsonObject document(InstanceName name) {
     Instance instance = registry.view().instance(name);
-    return instance == null
-        ? null
-        : Documents.of(new RegistryAccess.Named(name.service(), instance), Documents.ADDED);
+    return instance == null ? null : Documents.of(new Named(name.service(), instance));
+  }
+
+  // Registrations.
+
+  /** Adds or replaces an instance, and starts its lease again. */
+  Future<Outcome> register(Requester requester, Registration sent, Sender sender) {
+    InstanceName name = nameOf(sent.app(), sent.id());
+    long nowMs = registry.unixMs();
+    return registry
+        .instances()
+        .register(requester, name, List.of(), own -> registered(name, own, sent, sender, nowMs))
+        .map(Outcome.DONE);
+  }
+
+  private static Draft registered(
+      InstanceName name, @Nullable Draft own, Registration sent, Sender sender, long nowMs) {
+    long dirtyMs = sent.dirtyMs() == 0 ? nowMs : sent.dirtyMs();
+    InstanceStatus override = sent.override();
+    long registeredMs = nowMs;
+    if (own != null) {
+      InstanceDetails stored = InstanceDetails.of(own);
+      if (stored.dirtyMs() > dirtyMs) {
+        return own.ownLease(sent.ttlSeconds()); // as in Eureka, the newer document stays
+      }
+      // An override outlasts registrations, except that a peer knows best about its own instances.
+      boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
+      if (stored.hasOverride() && !bothOfPeer) {
+        override = stored.override();
+      }
+      registeredMs = stored.registeredMs();
+    }
+    InstanceStatus ownStatus = ownStatusOf(sent, sender);
+    return new InstanceDetails(sent.fields(), ownStatus, override, dirtyMs, registeredMs, sender)
+        .storeIn(Draft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
+        .ownLease(sent.ttlSeconds());
+  }
+
+  /** The status in a peer's document is the result of its override. */
+  private static InstanceStatus ownStatusOf(Registration sent, Sender sender) {
+    boolean drainedByOverride =
+        sent.status() == InstanceStatus.OUT_OF_SERVICE && sent.override() == sent.status();
+    return sender == Sender.PEER && drainedByOverride ? InstanceStatus.UP : sent.status();
+  }
+
+  // Heartbeats.
+
+  /**
+   * Renews the lease. It writes nothing, unless the instance has just left its Eureka server.
+   *
+   * <p>This member may not have applied a registration that another has confirmed. So before it
+   * answers {@link Outcome#NOT_FOUND} it looks again, after a linearizable read.
+   */
+  Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
+    return renew(requester, name, registry.view(), sent)
+        .compose(
+            outcome -> {
+              if (outcome != Outcome.NOT_FOUND) {
+                return Future.succeededFuture(outcome);
+              }
+              return registry
+                  .read(requester, Consistency.LINEARIZABLE)
+                  .compose(reading -> renew(requester, name, reading.view(), sent));
+            });
+  }
+
+  private Future<Outcome> renew(
+      Requester requester, InstanceName name, CatalogueView view, Heartbeat sent) {
+    Instance instance = view.instance(name);
+    InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
+    if (instance == null || stored == null || instance.leaseId() == 0 || sent.isNewerThan(stored)) {
+      return Future.succeededFuture(Outcome.NOT_FOUND);
+    }
+    return registry
+        .instances()
+        .renewLease(requester, instance.leaseId())
+        .compose(
+            alive -> {
+              if (!alive) {
+                return Future.succeededFuture(Outcome.NOT_FOUND);
+              }
+              if (sent.sender == Sender.CLIENT && stored.sender() == Sender.PEER) {
+                return updateDetails(requester, name, details -> details.withSender(Sender.CLIENT));
+              }
+              boolean outdated = sent.sender == Sender.PEER && sent.isOlderThan(stored);
+              return Future.succeededFuture(outdated ? Outcome.OUTDATED : Outcome.DONE);
+            });
+  }
+
+  // Changes.
+
+  /**
+   * Removes an instance. A peer cannot remove one that has moved here: its cancel may be a delayed
+   * one of the process that used the Eureka server before, under the same id.
+   */
+  Future<Outcome> cancel(Requester requester, InstanceName name, Sender sender) {
+    return registry
+        .instances()
+        .update(
+            requester,
+            name,
+            own -> {
+              boolean hasMovedHere = InstanceDetails.of(own).sender() == Sender.CLIENT;
+              return sender == Sender.PEER && hasMovedHere ? own : null;
+            })
+        .map(Outcome::doneIf);
+  }
+
+  /** Sets the override, or removes it for {@link InstanceStatus#NO_OVERRIDE}. */
+  Future<Outcome> override(Requester requester, InstanceName name, InstanceStatus status) {
+    return updateDetails(requester, name, details -> details.withOverride(status));
+  }
+
+  /** Adds or replaces entries of the metadata, until the instance's next registration. */
+  Future<Outcome> mergeMetadata(
+      Requester requester, InstanceName name, Map<String, String> entries) {
+    return registry
+        .instances()
+        .update(
+            requester,
+            name,
+            own -> {
+              entries.forEach(own.metadata()::put);
+              return own;
+            })
+        .map(Outcome::doneIf);
+  }
+
+  private Future<Outcome> updateDetails(
+      Requester requester, InstanceName name, UnaryOperator<InstanceDetails> change) {
+    return registry
+        .instances()
+        .update(requester, name, own -> change.apply(InstanceDetails.of(own)).storeIn(own))
+        .map(Outcome::doneIf);
   }
 }

@@ -1,12 +1,12 @@
 package io.mooring.dialect.eureka;
 
-import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.error.TransportError;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.dialect.Exchange;
-import io.mooring.dialect.HttpReply;
-import io.mooring.service.call.CallContext;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.eureka.Instances.Heartbeat;
+import io.mooring.dialect.eureka.Instances.Outcome;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -14,10 +14,20 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a batch that an Eureka server replicates. Each item is safe to repeat. */
+/**
+ * Runs a batch that an Eureka server replicates, and answers with one result for each item.
+ *
+ * <p>The sender waits only 200 ms by default, so items run side by side; only those of one instance
+ * keep their order. It repeats the whole batch after 503, and drops it after any other error. So an
+ * item that can never succeed gets a result of its own, and any other failure fails the batch.
+ *
+ * <p>Confined to its loop.
+ */
 final class PeerBatch {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerBatch.class);
@@ -25,80 +35,127 @@ final class PeerBatch {
   /** Eureka sends at most 250 by default. */
   static final int MAX_ITEMS = 1_000;
 
-  private final Instances instances;
-  private final CallContext context;
+  /** What an item does. */
+  enum Action {
+    REGISTER("Register"),
+    HEARTBEAT("Heartbeat"),
+    CANCEL("Cancel"),
+    SET_OVERRIDE("StatusUpdate"),
+    DELETE_OVERRIDE("DeleteStatusOverride");
 
-  PeerBatch(Instances instances, CallContext context) {
-    this.instances = instances;
-    this.context = context;
+    private final String wireName;
+
+    Action(String wireName) {
+      this.wireName = wireName;
+    }
+
+    String wireName() {
+      return wireName;
+    }
+
+    static Action named(String wireName) {
+      for (Action action : values()) {
+        if (action.wireName.equals(wireName)) {
+          return action;
+        }
+      }
+      throw Exchange.invalid("unknown action");
+    }
   }
 
-  /** Items of different instances run side by side, since the sender waits only 200 ms. */
-  Future<HttpReply> run(JsonObject batch) {
+  /**
+   * An item of a batch.
+   *
+   * @param heartbeat its timestamp and status, which all actions may have
+   * @param registration null unless it registers
+   */
+  record Item(
+      Action action,
+      String app,
+      String id,
+      Heartbeat heartbeat,
+      @Nullable Registration registration) {
+
+    /** Reads an item, or throws an {@link EtcdException} with its fault. */
+    static Item parse(Fields sent) {
+      Action action = Action.named(sent.text("action"));
+      Registration registration = null;
+      if (action == Action.REGISTER) {
+        if (!(sent.value("instanceInfo") instanceof JsonObject document)) {
+          throw Exchange.invalid("Missing instanceInfo");
+        }
+        registration = Registration.parse(document);
+      }
+      Heartbeat heartbeat = Heartbeat.parse(sent, Sender.PEER);
+      return new Item(action, sent.text("appName"), sent.text("id"), heartbeat, registration);
+    }
+  }
+
+  private final Instances instances;
+
+  /** Creates the receiver of a loop. */
+  PeerBatch(Instances instances) {
+    this.instances = instances;
+  }
+
+  /** Returns the items of a batch, or throws an {@link EtcdException} if it is none. */
+  static List<Fields> itemsOf(JsonObject batch) {
     if (!(batch.getValue("replicationList") instanceof JsonArray items)
         || items.size() > MAX_ITEMS
         || !items.stream().allMatch(JsonObject.class::isInstance)) {
       throw Exchange.invalid("replicationList must have at most " + MAX_ITEMS + " objects");
     }
-    Map<String, Future<JsonObject>> latest = new HashMap<>();
+    return new Fields(batch, Registration.SYNTAX).objects("replicationList");
+  }
+
+  /** Runs a batch, and returns the body of the reply. */
+  Future<JsonObject> run(Requester requester, JsonObject batch) {
+    Map<String, Future<?>> lastOfInstance = new HashMap<>();
     List<Future<JsonObject>> results = new ArrayList<>();
-    for (int i = 0; i < items.size(); i++) {
-      JsonObject item = items.getJsonObject(i);
-      String key = item.getValue("appName") + "/" + item.getValue("id");
+    for (Fields item : itemsOf(batch)) {
+      String instance = item.value("appName") + "/" + item.value("id");
       Future<JsonObject> result =
-          latest
-              .getOrDefault(key, Future.succeededFuture(item))
-              .compose(before -> apply(item))
-              .recover(PeerBatch::skipIfInvalid);
-      latest.put(key, result);
+          lastOfInstance
+              .getOrDefault(instance, Future.succeededFuture())
+              .compose(previous -> apply(requester, Item.parse(item)))
+              .recover(cause -> resultOfRefusal(instance, cause));
+      lastOfInstance.put(instance, result);
       results.add(result);
     }
-    return Future.all(results)
-        .map(all -> HttpReply.json(200, JsonObject.of("responseList", new JsonArray(all.list()))));
+    return Future.all(results).map(all -> JsonObject.of("responseList", new JsonArray(all.list())));
   }
 
-  /** Any other failure fails the batch, which the sender then repeats. */
-  private static Future<JsonObject> skipIfInvalid(Throwable cause) {
-    if (cause instanceof EtcdException e
-        && e.error() instanceof TransportError error
-        && error.code() == Code.INVALID_ARGUMENT) {
-      LOG.debug("an item of a peer's batch was refused: {}", error.text());
-      return Future.succeededFuture(JsonObject.of("statusCode", 400));
-    }
-    return Future.failedFuture(cause);
-  }
-
-  private Future<JsonObject> apply(JsonObject item) {
-    InstanceName name =
-        instances.nameOf(Registration.text(item, "appName"), Registration.text(item, "id"));
-    Future<Integer> code =
-        switch (Registration.text(item, "action")) {
-          case "Register" -> {
-            if (!(item.getValue("instanceInfo") instanceof JsonObject document)) {
-              throw Exchange.invalid("Missing instanceInfo");
-            }
-            yield instances.register(context, Registration.parse(document), true);
-          }
-          case "Heartbeat" ->
-              instances.heartbeat(
-                  context,
+  private Future<JsonObject> apply(Requester requester, Item item) {
+    InstanceName name = instances.nameOf(item.app, item.id);
+    Future<Outcome> outcome =
+        switch (item.action) {
+          case REGISTER ->
+              instances.register(requester, Objects.requireNonNull(item.registration), Sender.PEER);
+          case HEARTBEAT -> instances.heartbeat(requester, name, item.heartbeat);
+          case CANCEL -> instances.cancel(requester, name, Sender.PEER);
+          case SET_OVERRIDE ->
+              instances.override(
+                  requester,
                   name,
-                  new Instances.Heartbeat(
-                      Registration.number(item, "lastDirtyTimestamp", 0, Long.MAX_VALUE),
-                      InstanceStatus.named(item.getValue("status")),
-                      true));
-          case "Cancel" -> instances.cancel(context, name, true);
-          case "StatusUpdate" ->
-              instances.override(context, name, InstanceStatus.orUnknown(item.getValue("status")));
-          case "DeleteStatusOverride" -> instances.override(context, name, InstanceStatus.UNKNOWN);
-          default -> throw Exchange.invalid("unknown action");
+                  Objects.requireNonNullElse(item.heartbeat.status(), InstanceStatus.NO_OVERRIDE));
+          case DELETE_OVERRIDE -> instances.override(requester, name, InstanceStatus.NO_OVERRIDE);
         };
-    return code.map(
-        status -> {
-          JsonObject result = JsonObject.of("statusCode", status);
-          return status == Instances.OUTDATED
-              ? result.put("responseEntity", instances.document(name))
-              : result;
-        });
+    return outcome.map(ended -> resultOf(name, ended));
+  }
+
+  private JsonObject resultOf(InstanceName name, Outcome outcome) {
+    JsonObject result = JsonObject.of("statusCode", outcome.statusCode());
+    if (outcome == Outcome.OUTDATED) {
+      result.put("responseEntity", instances.document(name));
+    }
+    return result;
+  }
+
+  private Future<JsonObject> resultOfRefusal(String instance, Throwable cause) {
+    if (!(cause instanceof EtcdException refusal) || !Refusals.isAboutInstance(refusal.error())) {
+      return Future.failedFuture(cause);
+    }
+    LOG.debug("an item of a peer's batch was refused: {}: {}", instance, refusal.error().text());
+    return Future.succeededFuture(JsonObject.of("statusCode", 400));
   }
 }

@@ -1,22 +1,25 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Endpoint;
-import io.mooring.dialect.Exchange;
-import io.vertx.core.json.JsonArray;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
- * An instance as a client sends it, in any of the forms that clients use.
+ * An instance as a client sends it.
  *
+ * <p>Clients differ from each other, and from what the server writes: numbers and booleans may be
+ * strings, and an absent field may be null or empty. Parsing gives all of them one form, and drops
+ * unknown fields.
+ *
+ * @param app in upper case
  * @param fields as the server writes them, without status, metadata and times
- * @param dirtyMs 0 if the client has sent none
+ * @param dirtyMs {@code lastDirtyTimestamp}; 0 if the client has sent none
  */
 record Registration(
     String app,
@@ -28,96 +31,97 @@ record Registration(
     long dirtyMs) {
 
   static final int DEFAULT_INTERVAL_SECONDS = 30;
-  static final int DEFAULT_DURATION_SECONDS = 90;
+  private static final int DEFAULT_DURATION_SECONDS = 90;
+  private static final int DEFAULT_PORT = 7001;
+  private static final int DEFAULT_SECURE_PORT = 7002;
 
-  /** Java's client loads the class that a document names, so only these two are ever written. */
-  static final String OWN_DATA_CENTER = "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo";
-
-  private static final String AMAZON = "com.netflix.appinfo.AmazonInfo";
-  private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
+  private static final int MAX_PORT = 65_535;
   private static final int MAX_NAME_CHARS = 255;
   private static final int MAX_SECONDS = 10_000_000;
-  private static final List<String> TEXTS =
+
+  // Java's client loads the class that a document names, so only these two are ever written.
+  private static final String DEFAULT_DATA_CENTER_CLASS =
+      "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo";
+  private static final String AMAZON_DATA_CENTER_CLASS = "com.netflix.appinfo.AmazonInfo";
+
+  /** The fields that are stored and returned as they were sent. */
+  private static final List<String> OPTIONAL_TEXTS =
       List.of(
-          ("homePageUrl statusPageUrl healthCheckUrl secureHealthCheckUrl vipAddress"
-                  + " secureVipAddress asgName sid")
-              .split(" "));
+          "homePageUrl",
+          "statusPageUrl",
+          "healthCheckUrl",
+          "secureHealthCheckUrl",
+          "vipAddress",
+          "secureVipAddress",
+          "asgName",
+          "sid");
+
+  /** How the fields of documents, batches and queries are read. */
+  static final Fields.Syntax SYNTAX =
+      new Fields.Syntax(
+          Fields.Names.EXACT, Fields.Types.CONVERTED, fault -> Exchange.invalid(fault.text()));
 
   /**
    * Reads a document without its wrapper.
    *
-   * @throws EtcdException with the field that is missing or malformed
+   * @throws io.mooring.api.error.EtcdException with the field that is missing or malformed
    */
-  static Registration parse(JsonObject json) {
-    String app = required(json, "app").toUpperCase(Locale.ROOT);
-    String hostName = required(json, "hostName");
-    JsonObject fields = new JsonObject();
-    String id = text(json, "instanceId");
-    putUnlessEmpty(fields, "instanceId", id);
-    JsonObject dataCenter = dataCenter(json.getValue("dataCenterInfo"));
-    JsonObject lease = object(json, "leaseInfo");
-    fields
-        .put("hostName", hostName)
-        .put("app", app)
-        .put("ipAddr", required(json, "ipAddr"))
-        .put("port", port(json, "port", 7001, true))
-        .put("securePort", port(json, "securePort", 7002, false))
-        .put("countryId", number(json, "countryId", 1, Integer.MAX_VALUE))
-        .put("dataCenterInfo", dataCenter)
-        .put(
-            "leaseInfo",
-            JsonObject.of(
-                "renewalIntervalInSecs",
-                seconds(lease, "renewalIntervalInSecs", DEFAULT_INTERVAL_SECONDS),
-                "durationInSecs",
-                seconds(lease, "durationInSecs", DEFAULT_DURATION_SECONDS)));
-    TEXTS.forEach(name -> putUnlessEmpty(fields, name, text(json, name)));
-    putUnlessEmpty(fields, "appGroupName", text(json, "appGroupName").toUpperCase(Locale.ROOT));
-    fields.put(
-        "isCoordinatingDiscoveryServer",
-        Boolean.valueOf(text(json, "isCoordinatingDiscoveryServer")).toString());
-    if (id.isEmpty()) {
-      id = strings(object(dataCenter, "metadata")).getOrDefault("instance-id", hostName);
-    }
-    if (Math.max(app.length(), id.length()) > MAX_NAME_CHARS) {
+  static Registration parse(JsonObject document) {
+    Fields sent = new Fields(document, SYNTAX);
+    JsonObject fields = canonicalFields(sent);
+    String app = fields.getString("app");
+    String id = idOf(fields);
+    if (app.length() > MAX_NAME_CHARS || id.length() > MAX_NAME_CHARS) {
       throw Exchange.invalid("an app or an id has at most " + MAX_NAME_CHARS + " characters");
     }
-    String status = text(json, "status");
+    // Python's client and XML spell the override in lower case.
+    String override = sent.text("overriddenStatus", sent.text("overriddenstatus"));
     return new Registration(
         app,
         id,
         fields,
-        strings(object(json, "metadata")),
-        status.isEmpty() ? InstanceStatus.UP : InstanceStatus.orUnknown(status),
-        InstanceStatus.orUnknown(json.getValue("overriddenStatus", text(json, "overriddenstatus"))),
-        number(json, "lastDirtyTimestamp", 0, Long.MAX_VALUE));
+        metadataOf(sent),
+        InstanceStatus.orUnknown(sent.text("status", InstanceStatus.UP.name())),
+        InstanceStatus.orUnknown(override),
+        dirtyMsOf(sent));
   }
 
-  /** Returns the TTL of its lease. Settings that miss heartbeats rely on Eureka's double time. */
+  /** Reads the {@code lastDirtyTimestamp} of a document or a heartbeat; 0 if there is none. */
+  static long dirtyMsOf(Fields sent) {
+    return sent.number("lastDirtyTimestamp", 0, Long.MAX_VALUE, 0);
+  }
+
+  /** Returns the TTL of its lease. */
   long ttlSeconds() {
     JsonObject lease = fields.getJsonObject("leaseInfo");
     long duration = lease.getLong("durationInSecs");
-    return Math.min(2 * duration, Math.max(duration, 3 * lease.getLong("renewalIntervalInSecs")));
+    long interval = lease.getLong("renewalIntervalInSecs");
+    // Eureka's leases last twice their duration, on which settings with a short duration rely.
+    return Math.min(2 * duration, Math.max(duration, 3 * interval));
   }
 
   /** Returns its URLs. Clients call the host name; DNS takes the IP address of the first. */
   List<String> endpoints() {
-    JsonObject plain = fields.getJsonObject("port");
-    JsonObject secure = fields.getJsonObject("securePort");
-    boolean isSecure = secure.getString("@enabled").equals("true");
+    JsonObject plainPort = fields.getJsonObject("port");
+    JsonObject securePort = fields.getJsonObject("securePort");
+    boolean secure = isEnabled(securePort);
     String host = fields.getString("hostName");
     String ip = fields.getString("ipAddr");
     List<String> urls = new ArrayList<>();
     if (!ip.equals(host) && new Endpoint("", ip, 0).ip() != null) {
-      urls.add(url("tcp", ip, isSecure ? secure : plain));
+      urls.add(url("tcp", ip, secure ? securePort : plainPort));
     }
-    if (isSecure) {
-      urls.add(url("https", host, secure));
+    if (secure) {
+      urls.add(url("https", host, securePort));
     }
-    if (!isSecure || plain.getString("@enabled").equals("true")) {
-      urls.add(url("http", host, plain));
+    if (!secure || isEnabled(plainPort)) {
+      urls.add(url("http", host, plainPort));
     }
     return urls;
+  }
+
+  private static boolean isEnabled(JsonObject port) {
+    return port.getString("@enabled").equals("true");
   }
 
   private static String url(String scheme, String host, JsonObject port) {
@@ -128,85 +132,130 @@ record Registration(
     return url;
   }
 
-  private static JsonObject dataCenter(@Nullable Object sent) {
-    if (!(sent instanceof JsonObject info)) {
-      throw Exchange.invalid("Missing dataCenterInfo");
-    }
-    String name = required(info, "name");
-    if (name.equals("Amazon")) {
-      return JsonObject.of(
-          "@class", AMAZON, "name", name, "metadata", toJson(strings(object(info, "metadata"))));
-    }
-    return JsonObject.of(
-        "@class", OWN_DATA_CENTER, "name", name.equals("Netflix") ? name : "MyOwn");
-  }
-
-  static JsonObject toJson(Map<String, String> strings) {
-    JsonObject json = new JsonObject(new TreeMap<>(strings));
-    json.remove("@class");
-    return json;
-  }
-
-  private static JsonObject port(JsonObject json, String name, int usual, boolean usuallyEnabled) {
-    JsonObject port =
-        json.getValue(name) instanceof JsonObject object
-            ? object
-            : new JsonObject().put("$", json.getValue(name));
-    String enabled = text(port, "@enabled");
-    return port(
-        (int) number(name, text(port, "$"), usual, 65_535),
-        enabled.isEmpty() ? usuallyEnabled : Boolean.parseBoolean(enabled));
-  }
+  // Parts of a document, as the server writes them.
 
   static JsonObject port(int number, boolean enabled) {
     return JsonObject.of("$", number, "@enabled", Boolean.toString(enabled));
   }
 
-  private static long seconds(JsonObject lease, String name, long usual) {
-    long seconds = number(lease, name, 0, Integer.MAX_VALUE);
-    return seconds == 0 ? usual : Math.min(MAX_SECONDS, seconds);
+  static JsonObject defaultLease() {
+    return lease(DEFAULT_INTERVAL_SECONDS, DEFAULT_DURATION_SECONDS);
   }
 
-  static long number(JsonObject json, String name, long absent, long max) {
-    return number(name, text(json, name), absent, max);
+  static JsonObject lease(long intervalSeconds, long durationSeconds) {
+    return JsonObject.of(
+        "renewalIntervalInSecs", intervalSeconds, "durationInSecs", durationSeconds);
   }
 
-  static long number(String name, String text, long absent, long max) {
-    if (text.isEmpty()) {
-      return absent;
+  static JsonObject ownDataCenter() {
+    return JsonObject.of("@class", DEFAULT_DATA_CENTER_CLASS, "name", "MyOwn");
+  }
+
+  /** Returns metadata, without the key by which Java's client would choose a class. */
+  static JsonObject toJson(Map<String, String> metadata) {
+    JsonObject json = new JsonObject(new TreeMap<>(metadata));
+    json.remove("@class");
+    return json;
+  }
+
+  // Parsing.
+
+  private static JsonObject canonicalFields(Fields sent) {
+    String app = required(sent, "app").toUpperCase(Locale.ROOT);
+    JsonObject fields = new JsonObject();
+    putUnlessEmpty(fields, "instanceId", sent.text("instanceId"));
+    fields
+        .put("hostName", required(sent, "hostName"))
+        .put("app", app)
+        .put("ipAddr", required(sent, "ipAddr"))
+        .put("port", portOf(sent, "port", port(DEFAULT_PORT, true)))
+        .put("securePort", portOf(sent, "securePort", port(DEFAULT_SECURE_PORT, false)))
+        .put("countryId", sent.number("countryId", 0, Integer.MAX_VALUE, 1))
+        .put("dataCenterInfo", dataCenterOf(sent))
+        .put("leaseInfo", leaseOf(sent));
+    OPTIONAL_TEXTS.forEach(name -> putUnlessEmpty(fields, name, sent.text(name)));
+    putUnlessEmpty(fields, "appGroupName", sent.text("appGroupName").toUpperCase(Locale.ROOT));
+    boolean isServer = Boolean.parseBoolean(sent.text("isCoordinatingDiscoveryServer"));
+    return fields.put("isCoordinatingDiscoveryServer", Boolean.toString(isServer));
+  }
+
+  /** Without {@code instanceId}, Eureka takes the id of Amazon's machine, or the host name. */
+  private static String idOf(JsonObject fields) {
+    if (fields.containsKey("instanceId")) {
+      return fields.getString("instanceId");
     }
-    if (!DIGITS.matcher(text).matches() || Long.parseLong(text) > max) {
-      throw Exchange.invalid(name + " must be a number from 0 to " + max);
+    JsonObject machine = fields.getJsonObject("dataCenterInfo").getJsonObject("metadata");
+    if (machine != null && machine.containsKey("instance-id")) {
+      return machine.getString("instance-id");
     }
-    return Long.parseLong(text);
+    return fields.getString("hostName");
   }
 
-  /** Returns a field as text; empty if it is absent or null. */
-  static String text(JsonObject json, String name) {
-    Object value = json.getValue(name);
-    if (value instanceof JsonObject || value instanceof JsonArray) {
-      throw Exchange.invalid(name.replaceAll("\\p{Cc}", " ") + " must be text");
+  /** A port is an object with {@code $} and {@code @enabled}, or only its number. */
+  private static JsonObject portOf(Fields sent, String name, JsonObject defaults) {
+    Object number = sent.value(name);
+    String enabled = "";
+    if (number instanceof JsonObject port) {
+      enabled = new Fields(port, SYNTAX).text("@enabled");
+      number = port.getValue("$");
     }
-    return value == null ? "" : value.toString();
+    Fields named = new Fields(new JsonObject().put(name, number), SYNTAX); // for the message
+    return port(
+        (int) named.number(name, 0, MAX_PORT, defaults.getInteger("$")),
+        enabled.isEmpty() ? isEnabled(defaults) : Boolean.parseBoolean(enabled));
   }
 
-  private static String required(JsonObject json, String name) {
-    String text = text(json, name);
+  private static JsonObject dataCenterOf(Fields sent) {
+    if (!(sent.value("dataCenterInfo") instanceof JsonObject)) {
+      throw Exchange.invalid("Missing dataCenterInfo");
+    }
+    Fields info = sent.object("dataCenterInfo");
+    String name = required(info, "name");
+    return switch (name) {
+      case "Amazon" ->
+          JsonObject.of(
+              "@class",
+              AMAZON_DATA_CENTER_CLASS,
+              "name",
+              name,
+              "metadata",
+              toJson(metadataOf(info)));
+      case "Netflix" -> ownDataCenter().put("name", name);
+      default -> ownDataCenter();
+    };
+  }
+
+  private static JsonObject leaseOf(Fields sent) {
+    if (!(sent.value("leaseInfo") instanceof JsonObject)) {
+      return defaultLease();
+    }
+    Fields lease = sent.object("leaseInfo");
+    return lease(
+        seconds(lease, "renewalIntervalInSecs", DEFAULT_INTERVAL_SECONDS),
+        seconds(lease, "durationInSecs", DEFAULT_DURATION_SECONDS));
+  }
+
+  /** As in Eureka, 0 stands for the default. */
+  private static long seconds(Fields lease, String name, long defaultSeconds) {
+    long seconds = lease.number(name, 0, Integer.MAX_VALUE, 0);
+    return seconds == 0 ? defaultSeconds : Math.min(MAX_SECONDS, seconds);
+  }
+
+  private static Map<String, String> metadataOf(Fields owner) {
+    if (!(owner.value("metadata") instanceof JsonObject)) {
+      return new TreeMap<>(); // in XML, an element without children is a text
+    }
+    Map<String, String> metadata = owner.strings("metadata");
+    metadata.remove("@class");
+    return metadata;
+  }
+
+  private static String required(Fields sent, String name) {
+    String text = sent.text(name);
     if (text.isBlank()) {
       throw Exchange.invalid("Missing " + name);
     }
     return text;
-  }
-
-  private static JsonObject object(JsonObject json, String name) {
-    return json.getValue(name) instanceof JsonObject object ? object : new JsonObject();
-  }
-
-  private static Map<String, String> strings(JsonObject json) {
-    Map<String, String> strings = new TreeMap<>();
-    json.fieldNames().forEach(name -> strings.put(name, text(json, name)));
-    strings.remove("@class");
-    return strings;
   }
 
   private static void putUnlessEmpty(JsonObject json, String name, String value) {

@@ -2,21 +2,21 @@ package io.mooring.dialect.eureka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mooring.dialect.Exchange;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.json.JsonObject;
 import java.io.StringReader;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
-/** Reads a document in XML into its form in JSON. It refuses a DTD, and so has no entities. */
+/**
+ * Reads a document in XML into its form in JSON: the reverse of {@link XmlWriter}. All values are
+ * strings. It refuses a DTD, so a document has no entities that could expand or name a file.
+ */
 final class XmlReader {
 
   private static final int MAX_DEPTH = 8;
-  private static final Pattern ESCAPE = Pattern.compile("__|_-|_\\.([0-9a-f]{4})");
 
   private XmlReader() {}
 
@@ -29,7 +29,7 @@ final class XmlReader {
     XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
-    // As text, since the parser prints to standard error what it cannot decode.
+    // It gets text and not bytes, since the parser prints to standard error what it cannot decode.
     String text = new String(xml, UTF_8).replaceFirst("^\uFEFF", "");
     if (text.contains("<!DOCTYPE")) {
       throw Exchange.invalid("the XML must not have a DOCTYPE");
@@ -43,39 +43,31 @@ final class XmlReader {
     }
   }
 
+  /** Reads the element that has just begun, as a string or an object. */
   private static Object element(XMLStreamReader reader, int depth) throws XMLStreamException {
     if (depth > MAX_DEPTH) {
       throw Exchange.invalid("the XML is nested too deeply");
     }
-    boolean metadata = reader.getLocalName().equals("metadata");
+    boolean isMetadata = reader.getLocalName().equals("metadata");
     JsonObject fields = new JsonObject();
     for (int i = 0; i < reader.getAttributeCount(); i++) {
       fields.put("@" + reader.getAttributeLocalName(i), reader.getAttributeValue(i));
     }
-    StringBuilder text = new StringBuilder();
+    StringBuilder content = new StringBuilder();
     while (reader.next() != XMLStreamConstants.END_ELEMENT) {
       if (reader.isStartElement()) {
-        fields.put(keyOf(reader.getLocalName()), element(reader, depth + 1));
+        fields.put(XmlNames.unescape(reader.getLocalName()), element(reader, depth + 1));
       } else if (reader.isCharacters() || reader.getEventType() == XMLStreamConstants.CDATA) {
-        text.append(reader.getText());
+        content.append(reader.getText());
       }
     }
+    String text = content.toString();
     if (fields.isEmpty()) {
-      return text.toString();
+      return text;
     }
-    return metadata || text.toString().isBlank()
-        ? fields
-        : fields.put("$", text.toString().strip());
-  }
-
-  private static String keyOf(String name) {
-    return ESCAPE
-        .matcher(name)
-        .replaceAll(
-            found ->
-                Matcher.quoteReplacement(
-                    found.group(1) != null
-                        ? String.valueOf((char) Integer.parseInt(found.group(1), 16))
-                        : found.group().equals("__") ? "_" : "$"));
+    if (!isMetadata && !text.isBlank()) { // in metadata, "$" would be a key like any other
+      fields.put("$", text.strip());
+    }
+    return fields;
   }
 }

@@ -25,7 +25,7 @@ class BodySegmentTest {
         texts.add(new String(points, 0, points.length));
       }
       ByteArrayOutputStream body = new ByteArrayOutputStream();
-      BodySegment.join(texts.stream().map(text -> BodySegment.of(text, true)).toList(), true)
+      BodySegment.joinCompressed(texts.stream().map(BodySegment::compressed).toList())
           .forEach(body::writeBytes);
 
       try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(body.toByteArray()))) {

@@ -119,7 +119,8 @@ class RegistrationTest {
   void eachClientFetchesTheWholeListOnceInTenMinutes() {
     for (String client : List.of("10.0.0.1", "10.0.0.2", "::1")) {
       assertThat(
-              LongStream.range(0, 40).filter(fetch -> Deltas.isResyncTurn(client, fetch * 30_000)))
+              LongStream.range(0, 40)
+                  .filter(fetch -> DeltaCoverage.isResyncTurn(client, fetch * 30_000)))
           .hasSize(2);
     }
   }

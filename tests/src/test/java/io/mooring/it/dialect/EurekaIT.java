@@ -147,7 +147,7 @@ class EurekaIT {
       assertThat(consul.ids("health/service/pAy?passing")).containsExactlyInAnyOrder("e", "c", "m");
       assertThat(eureka.each("apps", "hostName"))
           .containsExactlyInAnyOrder("e host", "c@127.0.0.1 127.0.0.1", "m 10.0.0.9");
-      assertThat(eureka.register(instance("pay", "m"))).isEqualTo(400);
+      assertThat(eureka.register(instance("pay", "m"))).isEqualTo(409);
 
       byte[] zipped =
           eureka

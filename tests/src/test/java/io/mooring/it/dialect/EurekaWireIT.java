@@ -47,27 +47,25 @@ class EurekaWireIT {
     JsonClient eureka = new JsonClient(cluster.member(0).eurekaUrl().getPort());
     JsonClient store = new JsonClient(cluster.member(0).clientUrl().getPort());
     String[] words = line.split(" ", 4);
-    switch (words[0]) {
-      case "json":
-        return request(eureka, words, "Accept", JSON, "Content-Type", JSON);
-      case "xml":
-        return request(eureka, words, "Accept", XML, "Content-Type", XML);
-      case "plain":
-        return request(eureka, words);
-      case "peer":
+    return switch (words[0]) {
+      case "json" -> request(eureka, words, "Accept", JSON, "Content-Type", JSON);
+      case "xml" -> request(eureka, words, "Accept", XML, "Content-Type", XML);
+      case "plain" -> request(eureka, words);
+      case "peer" -> {
         JsonClient peer = eureka.with("x-netflix-discovery-replication", "true");
-        return request(peer, words, "Accept", JSON, "Content-Type", JSON);
-      case "put":
+        yield request(peer, words, "Accept", JSON, "Content-Type", JSON);
+      }
+      case "put" -> {
         store.put(words[1], words[2], 0);
-        return "";
-      case "stored":
-        return stored(store);
-      case "advance":
+        yield "";
+      }
+      case "stored" -> stored(store);
+      case "advance" -> {
         cluster.advance(Duration.ofSeconds(Long.parseLong(words[1])));
-        return "";
-      default:
-        throw new IllegalArgumentException(line);
-    }
+        yield "";
+      }
+      default -> throw new IllegalArgumentException(line);
+    };
   }
 
   private static String request(JsonClient client, String[] words, String... headers) {

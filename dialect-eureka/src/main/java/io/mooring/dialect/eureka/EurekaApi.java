@@ -1,0 +1,84 @@
+package io.mooring.dialect.eureka;
+
+import io.mooring.api.error.WireError;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.Login;
+import io.mooring.registry.web.RouteTable;
+import io.mooring.registry.web.WebApi;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+
+/** Eureka's HTTP API on one client loop: its paths, its login and its deadline. */
+final class EurekaApi implements WebApi {
+
+  /** A call that hangs makes Java's client double its interval, so a refusal comes early. */
+  private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(4);
+
+  private static final String BASE = "/eureka/";
+  private static final String BASE_V2 = BASE + "v2/";
+  private static final Pattern AT_OR_BELOW_INSTANCE = Pattern.compile(BASE + "apps/[^/]+/.+");
+
+  private final RouteTable routes = new RouteTable();
+
+  EurekaApi(ReadRoutes reads, WriteRoutes writes) {
+    reads.addTo(routes);
+    writes.addTo(routes);
+  }
+
+  @Override
+  public RouteTable routes() {
+    return routes;
+  }
+
+  /**
+   * Both bases mean the same. Clients append {@code /apps/} to a base with or without its slash, so
+   * further slashes at either end do not count.
+   */
+  @Override
+  public String routedPath(String rawPath) {
+    if (!rawPath.startsWith(BASE)) {
+      return rawPath;
+    }
+    int start = rawPath.startsWith(BASE_V2) ? BASE_V2.length() : BASE.length();
+    int end = rawPath.length();
+    while (start < end && rawPath.charAt(start) == '/') {
+      start++;
+    }
+    while (start < end && rawPath.charAt(end - 1) == '/') {
+      end--;
+    }
+    return BASE + rawPath.substring(start, end);
+  }
+
+  /** Eureka has no users. Its clients send those of their URL with every request. */
+  @Override
+  public Login login(HttpServerRequest request) {
+    return Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION));
+  }
+
+  @Override
+  public long timeoutNs() {
+    return TIMEOUT_NS;
+  }
+
+  @Override
+  public HttpReply refusal(WireError error) {
+    return Refusals.replyFor(error);
+  }
+
+  @Override
+  public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
+    String path = routedPath(exchange.rawPath());
+    if (!path.startsWith(BASE) || path.equals(BASE)) {
+      return HttpReply.text(404, "Eureka's routes are below /eureka/\n");
+    }
+    if (!exchange.method().equals("GET") && AT_OR_BELOW_INSTANCE.matcher(path).matches()) {
+      return HttpReply.empty(405);
+    }
+    return HttpReply.text(404, "Mooring has no such route of Eureka\n");
+  }
+}

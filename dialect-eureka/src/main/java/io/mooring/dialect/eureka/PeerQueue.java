@@ -1,0 +1,227 @@
+package io.mooring.dialect.eureka;
+
+import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
+import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.eureka.Instances.Outcome;
+import io.mooring.dialect.eureka.PeerBatch.Action;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is still to be sent to one Eureka server: the latest change of each instance, and the rest
+ * of the current round. Changes go first. Instances that came from a peer are never sent back.
+ *
+ * <pre>
+ *   an instance                       is sent as
+ *   arrives or changes                Register
+ *   leaves                            Cancel; also after an expiry, which the server would otherwise
+ *                                     count as a loss towards its self-preservation
+ *   loses or changes its override     DeleteStatusOverride, and then Register
+ *   is reached by a round             Heartbeat, and then Register if the server does not know it
+ *   is reached by a repairing round   DeleteStatusOverride, and then Register
+ * </pre>
+ *
+ * <p>A round repairs if a change may not have been sent, since a heartbeat would not carry a new
+ * status. Mooring sends no overrides, but a server that starts copies them with the list, and no
+ * registration removes them there.
+ *
+ * <p>Confined to the loop of its {@link Peer}.
+ */
+final class PeerQueue implements CatalogueCursor.Follower {
+
+  /** As many as Eureka's servers send. */
+  static final int BATCH_ITEMS = 250;
+
+  /** Changes that wait for a server that is away; beyond that, the next round repairs. */
+  static final int MAX_CHANGES = 10_000;
+
+  private static final long ROUND_MS =
+      TimeUnit.SECONDS.toMillis(Registration.DEFAULT_INTERVAL_SECONDS);
+
+  /** An item of a batch, with the instance as it was when the item was queued. */
+  record Item(Action action, Named named) {
+
+    JsonObject toJson() {
+      JsonObject document = Documents.of(named);
+      JsonObject json =
+          new JsonObject()
+              .put("appName", document.getString("app"))
+              .put("id", Documents.idOf(document))
+              .put("lastDirtyTimestamp", Long.parseLong(document.getString("lastDirtyTimestamp")))
+              .put("status", document.getString("status"))
+              .put("action", action.wireName());
+      if (action == Action.REGISTER) {
+        // The lease fits the rounds. The status includes the override, which would stick there.
+        document
+            .put("leaseInfo", Registration.defaultLease())
+            .put("overriddenStatus", InstanceStatus.NO_OVERRIDE.name());
+        json.put("instanceInfo", document);
+      }
+      return json;
+    }
+  }
+
+  private final Namespace namespace;
+  private final Map<InstanceName, Item> changes = new LinkedHashMap<>();
+
+  /** The instances that the current round has not reached yet. */
+  private final Deque<InstanceName> round = new ArrayDeque<>();
+
+  private Action roundAction = Action.HEARTBEAT;
+  private Action nextRoundAction = Action.HEARTBEAT;
+  private long nextRoundMs;
+
+  PeerQueue(Namespace namespace) {
+    this.namespace = namespace;
+  }
+
+  // What is queued.
+
+  @Override
+  public void reset(CatalogueView view) {
+    repairInNextRound();
+  }
+
+  private void repairInNextRound() {
+    nextRoundAction = Action.DELETE_OVERRIDE;
+  }
+
+  @Override
+  public void changed(Change change) {
+    if (!change.service().namespace().equals(namespace)) {
+      return;
+    }
+    Named named = new Named(change.service(), change.instance());
+    if (isFromPeer(named.instance())) {
+      changes.remove(named.name());
+    } else if (changes.size() < MAX_CHANGES || changes.containsKey(named.name())) {
+      changes.merge(named.name(), new Item(actionFor(change), named), PeerQueue::superseded);
+    } else {
+      repairInNextRound();
+    }
+  }
+
+  private static Action actionFor(Change change) {
+    if (change.after() == null) {
+      return Action.CANCEL;
+    }
+    InstanceStatus before = overrideOf(change.before());
+    boolean overrideEnded =
+        before != InstanceStatus.NO_OVERRIDE && before != overrideOf(change.after());
+    return overrideEnded ? Action.DELETE_OVERRIDE : Action.REGISTER;
+  }
+
+  /** Returns what replaces two items of an instance. An override must still be deleted first. */
+  private static Item superseded(Item older, Item newer) {
+    if (older.action == Action.DELETE_OVERRIDE && newer.action == Action.REGISTER) {
+      return new Item(Action.DELETE_OVERRIDE, newer.named);
+    }
+    return newer;
+  }
+
+  /** Queues all instances, unless the last round is recent or has not ended. */
+  void beginRoundIfDue(CatalogueView view, long nowMs) {
+    if (!round.isEmpty() || nowMs < nextRoundMs) {
+      return;
+    }
+    nextRoundMs = nowMs + ROUND_MS;
+    roundAction = nextRoundAction;
+    nextRoundAction = Action.HEARTBEAT;
+    for (Service service : view.servicesOf(namespace)) {
+      for (Instance instance : service.allInstances()) {
+        round.add(new InstanceName(service.fullName(), instance.id()));
+      }
+    }
+  }
+
+  // Batches.
+
+  /** Removes the next items; each batch must be {@link #answered} or {@link #failed}. */
+  List<Item> takeBatch(CatalogueView view) {
+    List<Item> batch = new ArrayList<>();
+    Iterator<Item> changed = changes.values().iterator();
+    while (changed.hasNext() && batch.size() < BATCH_ITEMS) {
+      batch.add(changed.next());
+      changed.remove();
+    }
+    while (!round.isEmpty() && batch.size() < BATCH_ITEMS) {
+      Named named = current(view, round.remove());
+      if (named != null) {
+        batch.add(new Item(roundAction, named));
+      }
+    }
+    return batch;
+  }
+
+  /** Queues the registrations that follow from the server's results. */
+  void answered(List<Item> batch, JsonArray results, CatalogueView view) {
+    for (int i = 0; i < Math.min(batch.size(), results.size()); i++) {
+      Item item = batch.get(i);
+      if (needsRegistration(item.action, results.getValue(i))) {
+        Named named = current(view, item.named.name());
+        if (named != null) {
+          changes.putIfAbsent(named.name(), new Item(Action.REGISTER, named));
+        }
+      }
+    }
+  }
+
+  private static boolean needsRegistration(Action action, @Nullable Object result) {
+    boolean notFound =
+        result instanceof JsonObject object
+            && Objects.equals(object.getValue("statusCode"), Outcome.NOT_FOUND.statusCode());
+    return action == Action.DELETE_OVERRIDE || (action == Action.HEARTBEAT && notFound);
+  }
+
+  /** Queues the items of a batch again, unless newer changes have replaced them. */
+  void failed(List<Item> batch) {
+    for (Item item : batch) {
+      if (item.action == Action.HEARTBEAT) {
+        round.add(item.named.name());
+      } else {
+        changes.merge(item.named.name(), item, (newer, lost) -> superseded(lost, newer));
+      }
+    }
+  }
+
+  // Instances.
+
+  /** Returns an instance as it is now; null if it is gone, or has moved to Eureka. */
+  private static @Nullable Named current(CatalogueView view, InstanceName name) {
+    Service service = view.service(name.service());
+    if (service == null) {
+      return null;
+    }
+    List<Instance> found = service.withId(name.id());
+    if (found.isEmpty() || isFromPeer(found.get(0))) {
+      return null;
+    }
+    return new Named(name.service(), found.get(0));
+  }
+
+  private static boolean isFromPeer(Instance instance) {
+    InstanceDetails.Summary details = InstanceDetails.Summary.of(instance);
+    return details != null && details.sender() == Sender.PEER;
+  }
+
+  private static InstanceStatus overrideOf(@Nullable Instance instance) {
+    InstanceDetails details = InstanceDetails.of(instance);
+    return details == null ? InstanceStatus.NO_OVERRIDE : details.override();
+  }
+}

@@ -1,0 +1,131 @@
+package io.mooring.dialect.eureka;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.eureka.Applications.VipField;
+import io.mooring.dialect.eureka.Deltas.Advice;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.RouteTable;
+import io.vertx.core.Future;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The routes that read instances. They answer from this member's state, and so need no leader (G5),
+ * except for a delta and for 404. Confined to one client loop.
+ */
+final class ReadRoutes {
+
+  /** A member that is cut off for longer sends the clients of deltas to their next URL. */
+  private static final long MAX_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(10);
+
+  /** What the loops of a member share. */
+  record Shared(Applications applications, Deltas deltas, DeltaCoverage coverage) {}
+
+  /** Looks for one application or instance, on a reader thread. */
+  @FunctionalInterface
+  private interface Lookup {
+    /** Returns null if there is none. */
+    @Nullable HttpReply find(ListRequest request);
+  }
+
+  private final RegistryAccess registry;
+  private final DialectLoop loop;
+  private final Applications applications;
+  private final Deltas deltas;
+  private final DeltaCoverage coverage;
+
+  ReadRoutes(RegistryAccess registry, DialectLoop loop, Shared shared) {
+    this.registry = registry;
+    this.loop = loop;
+    this.applications = shared.applications;
+    this.deltas = shared.deltas;
+    this.coverage = shared.coverage;
+  }
+
+  void addTo(RouteTable routes) {
+    routes.add("GET", "/eureka/apps", this::all);
+    routes.add("GET", "/eureka/apps/delta", this::delta);
+    routes.add("GET", "/eureka/apps/{app}", this::application);
+    routes.add("GET", "/eureka/apps/{app}/{id}", this::instanceOfApplication);
+    routes.add("GET", "/eureka/instances/{id}", this::instance);
+    routes.add("GET", "/eureka/vips/{vip}", exchange -> withVip(exchange, VipField.PLAIN));
+    routes.add("GET", "/eureka/svips/{vip}", exchange -> withVip(exchange, VipField.SECURE));
+  }
+
+  private Future<HttpReply> all(Exchange exchange) {
+    return readList(exchange, Format.ofList(exchange))
+        .compose(request -> applications.all(loop, request));
+  }
+
+  private Future<HttpReply> delta(Exchange exchange) {
+    if (registry.leaderlessNs() > MAX_LEADERLESS_NS) {
+      throw EtcdError.NO_LEADER.exception();
+    }
+    String address = exchange.caller();
+    return readList(exchange, Format.ofList(exchange))
+        .compose(
+            request -> {
+              long nowMs = registry.unixMs();
+              Advice advice =
+                  coverage.adviceFor(address, request.reading().view().history(), nowMs);
+              return deltas.delta(loop, request, advice, nowMs);
+            });
+  }
+
+  private Future<HttpReply> withVip(Exchange exchange, VipField field) {
+    String vip = exchange.path("vip");
+    return readList(exchange, Format.of(exchange))
+        .compose(request -> applications.withVip(loop, request, field, vip));
+  }
+
+  /** Encoding a large registry may outlast the deadline, which is meant for a missing leader. */
+  private Future<ListRequest> readList(Exchange exchange, Format format) {
+    return read(exchange, format, Consistency.LOCAL).andThen(read -> exchange.hold(() -> {}));
+  }
+
+  private Future<HttpReply> application(Exchange exchange) {
+    String app = exchange.path("app");
+    return lookUp(exchange, request -> applications.application(request, app));
+  }
+
+  private Future<HttpReply> instanceOfApplication(Exchange exchange) {
+    String app = exchange.path("app");
+    String id = exchange.path("id");
+    return lookUp(exchange, request -> applications.instanceOfApplication(request, app, id));
+  }
+
+  private Future<HttpReply> instance(Exchange exchange) {
+    String id = exchange.path("id");
+    return lookUp(exchange, request -> applications.instance(request, id));
+  }
+
+  /** This member may lag, so it answers 404 only after a linearizable read. */
+  private Future<HttpReply> lookUp(Exchange exchange, Lookup lookup) {
+    return lookUp(exchange, lookup, Consistency.LOCAL)
+        .compose(
+            found -> {
+              if (found.isPresent()) {
+                return Future.succeededFuture(found);
+              }
+              return lookUp(exchange, lookup, Consistency.LINEARIZABLE);
+            })
+        .map(found -> found.orElse(HttpReply.empty(404)));
+  }
+
+  private Future<Optional<HttpReply>> lookUp(
+      Exchange exchange, Lookup lookup, Consistency consistency) {
+    return read(exchange, Format.of(exchange), consistency)
+        .compose(request -> loop.offLoop(() -> Optional.ofNullable(lookup.find(request))));
+  }
+
+  private Future<ListRequest> read(Exchange exchange, Format format, Consistency consistency) {
+    return registry
+        .read(exchange.requester(), consistency)
+        .map(reading -> new ListRequest(exchange, reading, format));
+  }
+}

@@ -1,0 +1,137 @@
+package io.mooring.dialect.eureka;
+
+import io.mooring.catalogue.InstanceName;
+import io.mooring.dialect.eureka.Instances.Heartbeat;
+import io.mooring.dialect.eureka.Instances.Outcome;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.RouteTable;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The routes that register, renew and change instances. Confined to one client loop. */
+final class WriteRoutes {
+
+  /** Four times what the catalogue takes of an instance, for white space and escapes. */
+  private static final int MAX_REGISTRATION_BYTES = 128 << 10;
+
+  private static final int MAX_BATCH_BYTES = 4 << 20;
+
+  /** An element of a dozen bytes, with one attribute, becomes a map of some 300. */
+  private static final int HEAP_PER_XML_BYTE = 32;
+
+  private static final String INSTANCE = "/eureka/apps/{app}/{id}";
+
+  private final Instances instances;
+  private final PeerBatch batches;
+
+  WriteRoutes(Instances instances) {
+    this.instances = instances;
+    this.batches = new PeerBatch(instances);
+  }
+
+  void addTo(RouteTable routes) {
+    routes.add("POST", "/eureka/apps/{app}", this::register).body(MAX_REGISTRATION_BYTES);
+    routes.add("PUT", INSTANCE, this::heartbeat);
+    routes.add("DELETE", INSTANCE, this::cancel);
+    routes.add("PUT", INSTANCE + "/status", this::setOverride);
+    routes.add("DELETE", INSTANCE + "/status", this::deleteOverride);
+    routes.add("PUT", INSTANCE + "/metadata", this::mergeMetadata);
+    routes.add("POST", "/eureka/peerreplication/batch", this::batch).body(MAX_BATCH_BYTES);
+  }
+
+  private Future<HttpReply> register(Exchange exchange) {
+    String mediaType = exchange.header("Content-Type");
+    JsonObject body;
+    if (mediaType.contains("json")) {
+      body = exchange.json();
+    } else if (mediaType.contains("xml")) {
+      exchange.reserve((long) HEAP_PER_XML_BYTE * exchange.body().length());
+      body = XmlReader.read(exchange.body().getBytes());
+    } else {
+      return Future.succeededFuture(HttpReply.empty(415));
+    }
+    if (!(body.getValue("instance") instanceof JsonObject document)) {
+      throw Exchange.invalid("Missing instance");
+    }
+    Registration sent = Registration.parse(document);
+    if (!sent.app().equalsIgnoreCase(exchange.path("app"))) {
+      throw Exchange.invalid("Mismatched appName: the path and the document differ");
+    }
+    // The clients for Java and JavaScript take 200 for a failure.
+    return instances
+        .register(exchange.requester(), sent, senderOf(exchange))
+        .map(HttpReply.empty(204));
+  }
+
+  private Future<HttpReply> heartbeat(Exchange exchange) {
+    InstanceName name = nameOf(exchange);
+    JsonObject query =
+        JsonObject.of(
+            "lastDirtyTimestamp", exchange.parameter("lastDirtyTimestamp"),
+            "status", exchange.parameter("status"));
+    Heartbeat sent = Heartbeat.parse(new Fields(query, Registration.SYNTAX), senderOf(exchange));
+    return instances
+        .heartbeat(exchange.requester(), name, sent)
+        .map(
+            outcome -> {
+              JsonObject newer = outcome == Outcome.OUTDATED ? instances.document(name) : null;
+              if (newer == null) {
+                return withoutBody(outcome);
+              }
+              return Format.of(exchange).instanceReply(outcome.statusCode(), newer);
+            });
+  }
+
+  private Future<HttpReply> cancel(Exchange exchange) {
+    return instances
+        .cancel(exchange.requester(), nameOf(exchange), senderOf(exchange))
+        .map(WriteRoutes::withoutBody);
+  }
+
+  private Future<HttpReply> setOverride(Exchange exchange) {
+    InstanceStatus status = InstanceStatus.named(exchange.parameter("value"));
+    if (status == null) {
+      throw Exchange.invalid("value must be one of " + List.of(InstanceStatus.values()));
+    }
+    return instances
+        .override(exchange.requester(), nameOf(exchange), status)
+        .map(WriteRoutes::withoutBody);
+  }
+
+  private Future<HttpReply> deleteOverride(Exchange exchange) {
+    return instances
+        .override(exchange.requester(), nameOf(exchange), InstanceStatus.NO_OVERRIDE)
+        .map(WriteRoutes::withoutBody);
+  }
+
+  private Future<HttpReply> mergeMetadata(Exchange exchange) {
+    Map<String, String> entries = new LinkedHashMap<>();
+    exchange.parameters().forEach((key, values) -> entries.put(key, values.get(0)));
+    return instances
+        .mergeMetadata(exchange.requester(), nameOf(exchange), entries)
+        .map(WriteRoutes::withoutBody);
+  }
+
+  private Future<HttpReply> batch(Exchange exchange) {
+    return batches
+        .run(exchange.requester(), exchange.json())
+        .map(body -> HttpReply.json(200, body));
+  }
+
+  private InstanceName nameOf(Exchange exchange) {
+    return instances.nameOf(exchange.path("app"), exchange.path("id"));
+  }
+
+  private static Sender senderOf(Exchange exchange) {
+    return exchange.header(Sender.REPLICATION_HEADER).equals("true") ? Sender.PEER : Sender.CLIENT;
+  }
+
+  private static HttpReply withoutBody(Outcome outcome) {
+    return HttpReply.empty(outcome.statusCode());
+  }
+}

@@ -1,0 +1,62 @@
+package io.mooring.dialect.eureka;
+
+import java.util.HexFormat;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Turns a key of the metadata into the name of an XML element, and back, as Eureka's server does.
+ * Prometheus and Python's client do not decode these names, so users' rules for relabeling contain
+ * the escapes.
+ *
+ * <pre>
+ *   _                                      __
+ *   $                                      _-
+ *   what a name cannot have at its place   _. and four hexadecimal digits
+ * </pre>
+ */
+final class XmlNames {
+
+  private static final Pattern ESCAPE = Pattern.compile("__|_-|_\\.[0-9a-f]{4}");
+
+  private XmlNames() {}
+
+  static String escape(String key) {
+    StringBuilder name = new StringBuilder();
+    for (int i = 0; i < key.length(); i++) {
+      char c = key.charAt(i);
+      if (c == '_') {
+        name.append("__");
+      } else if (c == '$') {
+        name.append("_-");
+      } else if (isLetter(c) || (i > 0 && mayFollowLetter(c))) {
+        name.append(c);
+      } else {
+        name.append("_.").append(HexFormat.of().toHexDigits(c));
+      }
+    }
+    return name.toString();
+  }
+
+  private static boolean isLetter(char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+  }
+
+  private static boolean mayFollowLetter(char c) {
+    return c == '-' || c == '.' || (c >= '0' && c <= '9');
+  }
+
+  static String unescape(String name) {
+    return ESCAPE.matcher(name).replaceAll(found -> Matcher.quoteReplacement(characterOf(found)));
+  }
+
+  private static String characterOf(MatchResult escape) {
+    String text = escape.group();
+    return switch (text) {
+      case "__" -> "_";
+      case "_-" -> "$";
+      default -> String.valueOf((char) HexFormat.fromHexDigits(text.substring("_.".length())));
+    };
+  }
+}
