@@ -1,7 +1,6 @@
 package io.mooring.it.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -30,6 +29,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -38,19 +38,25 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Sends the same random calls of several users to real etcd and to Mooring: changes of users, roles
  * and permissions, logins, and all kinds of reads and writes with good, outdated, wrong and missing
  * tokens. All codes, texts and fields of the answers must be equal, except ids, terms and tokens.
- * Needs an etcd 3.7 on the path; Debian's is older, and answers many of these calls otherwise.
- * {@code -Ddifferential.calls=…} sets the number of calls, and {@code -Ddifferential.seed=…}
- * repeats a run.
+ *
+ * <p>Debian's etcd is too old for this, so by default a {@link RecordedAnswers record} of the fixed
+ * seed stands in for etcd 3.7. With {@code -Ddifferential.live=true} the etcd on the path answers;
+ * then {@code -Ddifferential.calls=…} sets the number of calls, {@code -Ddifferential.seed=…}
+ * repeats a run, and {@code -Dgolden.rewrite=true} writes the record.
  */
+@Tag("long")
 class AuthDifferentialIT {
 
   private static final int CALLS = Integer.getInteger("differential.calls", 700);
+  private static final boolean LIVE = Boolean.getBoolean("differential.live");
+  private static final long RECORDED_SEED = 1;
   private static final String GARBAGE = "not-a-token";
 
   private static final String STATUS = "etcdserverpb.Maintenance/Status";
 
   @TempDir Path temp;
 
+  private final RecordedAnswers record = new RecordedAnswers("auth-answers.txt");
   private final Deque<String> recent = new ArrayDeque<>();
 
   /** The tokens of one login, at etcd and at Mooring. */
@@ -64,23 +70,36 @@ class AuthDifferentialIT {
   @MethodSource("engines")
   @Covers({"B52", "B54", "B55", "B56", "B57", "B58", "X3", "X5", "X6"})
   void answersLikeEtcd(String engine) {
-    long seed = Seed.of("differential.seed");
-    try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"), "--bcrypt-cost=4");
-        TestNode mooring = TestNode.start(temp.resolve("mooring"), engine, "--bcrypt-cost=4");
-        RawClient theirs = new RawClient(etcd.clientPort());
+    long seed = LIVE ? Seed.of("differential.seed") : RECORDED_SEED;
+    String about = "engine " + engine + ", -Ddifferential.seed=" + seed;
+    try (TestNode mooring = TestNode.start(temp.resolve("mooring"), engine, "--bcrypt-cost=4");
         RawClient ours = new RawClient(mooring.clientPort())) {
-      run("engine " + engine + ", -Ddifferential.seed=" + seed, seed, theirs, ours);
+      if (LIVE) {
+        runBesideEtcd(about, seed, ours);
+      } else {
+        run(about, seed, null, ours);
+        record.assertAllWereGiven();
+      }
     }
   }
 
-  private void run(String about, long seed, RawClient theirs, RawClient ours) {
+  private void runBesideEtcd(String about, long seed, RawClient ours) {
+    try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"), "--bcrypt-cost=4");
+        RawClient theirs = new RawClient(etcd.clientPort())) {
+      Reply<StatusResponse> status =
+          theirs.call(
+              STATUS, StatusRequest.getDefaultInstance(), StatusResponse.getDefaultInstance());
+      assertThat(status.value().getVersion()).as("the etcd on the path").startsWith("3.7.");
+      run(about, seed, theirs, ours);
+    }
+    if (Boolean.getBoolean("golden.rewrite") && seed == RECORDED_SEED) {
+      record.write();
+    }
+  }
+
+  /** Sends all calls. Without a client of etcd, the record has the expected answers. */
+  private void run(String about, long seed, @Nullable RawClient theirs, RawClient ours) {
     Random random = new Random(seed);
-    String version =
-        theirs
-            .call(STATUS, StatusRequest.getDefaultInstance(), StatusResponse.getDefaultInstance())
-            .value()
-            .getVersion();
-    assumeThat(version).as("etcd 3.4 has other errors and lacks checks").doesNotStartWith("3.4.");
     RandomCalls data = new RandomCalls(seed + 1);
     RandomAuthCalls auth = new RandomAuthCalls(seed + 2, data);
     List<Login> logins = new ArrayList<>();
@@ -162,7 +181,7 @@ class AuthDifferentialIT {
 
   @SuppressWarnings("unchecked")
   private Reply<Message>[] send(
-      String about, Call call, Login login, RawClient theirs, RawClient ours) {
+      String about, Call call, Login login, @Nullable RawClient theirs, RawClient ours) {
     recent.add(
         login.user()
             + ": "
@@ -172,10 +191,15 @@ class AuthDifferentialIT {
     if (recent.size() > Integer.getInteger("differential.history", 40)) {
       recent.remove();
     }
+    Reply<Message> actual = ours.as(login.ours()).call(call.path(), call.request(), call.reply());
+    if (theirs == null) {
+      record.assertNext(call, actual, () -> about + history() + "answered: " + actual);
+      return (Reply<Message>[]) new Reply<?>[] {actual, actual};
+    }
     Reply<Message> expected =
         theirs.as(login.theirs()).call(call.path(), call.request(), call.reply());
-    Reply<Message> actual = ours.as(login.ours()).call(call.path(), call.request(), call.reply());
     compare(about, call, expected, actual);
+    record.add(call, actual);
     return (Reply<Message>[]) new Reply<?>[] {expected, actual};
   }
 
