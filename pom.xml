@@ -672,7 +672,8 @@
               <target>
                 <mkdir dir="${project.build.directory}/commit"/>
                 <exec executable="git" dir="${project.basedir}" failifexecutionfails="false"
-                      output="${project.build.directory}/commit/commit" errorproperty="git.error">
+                      output="${project.build.directory}/commit/commit" errorproperty="git.error"
+                      resultproperty="git.status">
                   <arg line="--git-dir=.git --work-tree=. describe --always --dirty --abbrev=8 --exclude=*"/>
                 </exec>
               </target>
