@@ -1,139 +1,151 @@
 package io.mooring.dialect.consul;
 
-import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.History;
+import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds Consul's instances by the ids that a node gives its services and checks. It follows the
- * catalogue's history when it is asked, so it costs nothing unless it is used. Confined to its
- * loop.
+ * Finds Consul's instances by the ids that an agent gives its services and checks. It catches up
+ * with the catalogue when it is asked, so it costs nothing unless it is used. It checks no
+ * permission. Confined to its loop.
  */
-final class AgentIndex {
+final class AgentIndex implements CatalogueCursor.Follower {
 
   /** The scope of ids. */
-  record Node(Namespace namespace, String name) {
-    static Node of(Call call) {
-      return new Node(call.namespace(), call.node());
+  record Agent(Namespace namespace, String node) {
+    static Agent of(Call call) {
+      return new Agent(call.namespace(), call.node());
     }
   }
 
-  /** The instances of one node. */
+  /** The instances of one agent. */
   static final class Ids {
     final Map<String, InstanceName> services = new TreeMap<>();
     final Map<String, InstanceName> checks = new HashMap<>();
   }
 
-  /** A state of the catalogue, with the ids of a node in it. They change with the next call. */
+  /** A state of the catalogue, with the ids of an agent in it. They change with the next call. */
   record Found(Reading reading, Ids ids) {}
 
   private final RegistryAccess registry;
-  private Map<Node, Ids> nodes = new HashMap<>();
-  private long revision = -1;
-  private long nextChange;
-  private @Nullable Future<?> rebuilding;
+  private final DialectLoop loop;
+  private final CatalogueCursor cursor;
+  private Map<Agent, Ids> agents = new HashMap<>();
 
-  AgentIndex(RegistryAccess registry) {
+  /** Completes when the table of the last reset is built, which happens off the loop. */
+  private Future<?> built = Future.succeededFuture();
+
+  AgentIndex(RegistryAccess registry, DialectLoop loop) {
     this.registry = registry;
+    this.loop = loop;
+    this.cursor = loop.cursor();
   }
 
-  /** Reads a node's ids, with all that the cluster has confirmed if {@code sure}. */
-  Future<Found> read(CallContext context, Node node, boolean sure) {
-    return registry.readWhatFits(context, sure).compose(reading -> current(reading.reader(), node));
+  Future<Found> read(Requester requester, Agent agent, Consistency consistency) {
+    return registry.read(requester, consistency).compose(reading -> catchUp(reading, agent));
   }
 
-  /** Like {@link #read}, but asks the leader only if this member does not have what is wanted. */
-  Future<Found> find(CallContext context, Node node, Predicate<Ids> wanted) {
-    return read(context, node, false)
+  /**
+   * Reads locally, and asks the leader only if that lacks what is wanted. This member may lag after
+   * a registration at another, and Spring's client never recovers from a wrong 404.
+   */
+  Future<Found> find(Requester requester, Agent agent, Predicate<Ids> wanted) {
+    return read(requester, agent, Consistency.LOCAL)
         .compose(
-            found ->
-                wanted.test(found.ids) ? Future.succeededFuture(found) : read(context, node, true));
+            found -> {
+              if (wanted.test(found.ids())) {
+                return Future.succeededFuture(found);
+              }
+              return read(requester, agent, Consistency.LINEARIZABLE);
+            });
   }
 
-  /** Returns whether any node has an id. */
-  boolean anyNodeHas(Predicate<Ids> wanted) {
-    return nodes.values().stream().anyMatch(wanted);
+  /** Returns whether any agent has an id. */
+  boolean anyAgentHas(Predicate<Ids> wanted) {
+    return agents.values().stream().anyMatch(wanted);
   }
 
-  private Future<Found> current(CatalogueService.Reader reader, Node node) {
-    Reading reading = registry.again(reader);
-    CatalogueView view = reading.view();
-    History history = view.history();
-    if (rebuilding == null
-        && revision >= history.completeAfter()
-        && nextChange >= history.start()) {
-      for (; nextChange < history.end(); nextChange++) {
-        Change change = history.get(nextChange);
-        note(nodes, change.service(), change.before(), false);
-        note(nodes, change.service(), change.after(), true);
-      }
-      revision = view.revision();
-      return Future.succeededFuture(new Found(reading, nodes.getOrDefault(node, new Ids())));
+  private Future<Found> catchUp(Reading earlier, Agent agent) {
+    Reading reading = registry.refresh(earlier);
+    if (built.failed()) {
+      cursor.rewind();
     }
-    Future<?> rebuilt = rebuilding == null ? rebuild(view) : rebuilding;
-    return rebuilt.compose(done -> current(reader, node));
+    if (built.isComplete()) {
+      cursor.deliver(reading.view(), this);
+    }
+    if (built.succeeded()) {
+      return Future.succeededFuture(new Found(reading, agents.getOrDefault(agent, new Ids())));
+    }
+    return built.compose(done -> catchUp(earlier, agent));
   }
 
-  private Future<?> rebuild(CatalogueView view) {
-    Promise<Void> done = Promise.promise();
-    rebuilding = done.future();
-    registry
-        .offLoop(() -> indexOf(view))
-        .onSuccess(
-            built -> {
-              nodes = built;
-              revision = view.revision();
-              nextChange = view.history().end();
-            })
-        .onComplete(ended -> rebuilding = null)
-        .<Void>mapEmpty()
-        .onComplete(done);
-    return done.future();
+  @Override
+  public void reset(CatalogueView view) {
+    built = loop.offLoop(() -> tableOf(view)).map(table -> agents = table);
   }
 
-  private static Map<Node, Ids> indexOf(CatalogueView view) {
-    Map<Node, Ids> nodes = new HashMap<>();
-    for (TreeCursor<Service> services = view.services().cursor(); services.next(); ) {
-      for (TreeCursor<Instance> all = services.value().instances().cursor(); all.next(); ) {
-        note(nodes, services.value().fullName(), all.value(), true);
+  @Override
+  public void changed(Change change) {
+    remove(change.service(), change.before());
+    add(agents, change.service(), change.after());
+  }
+
+  private static Map<Agent, Ids> tableOf(CatalogueView view) {
+    Map<Agent, Ids> table = new HashMap<>();
+    for (Service service : view.allServices()) {
+      for (Instance instance : service.allInstances()) {
+        add(table, service.fullName(), instance);
       }
     }
-    return nodes;
+    return table;
   }
 
-  private static void note(
-      Map<Node, Ids> nodes, ServiceName service, @Nullable Instance instance, boolean present) {
-    ConsulDetails kept = ConsulDetails.of(instance);
-    if (instance == null || kept == null) {
+  private static void add(Map<Agent, Ids> table, ServiceName service, @Nullable Instance instance) {
+    if (instance == null || !ConsulDetails.isConsuls(instance)) {
       return;
     }
+    ConsulDetails details = ConsulDetails.of(instance);
     InstanceName name = new InstanceName(service, instance.id());
-    Node node = new Node(service.namespace(), kept.node());
-    Ids ids = nodes.computeIfAbsent(node, any -> new Ids());
-    BiConsumer<Map<String, InstanceName>, String> update =
-        present ? (map, id) -> map.put(id, name) : (map, id) -> map.remove(id, name);
-    update.accept(ids.services, kept.id());
-    instance.checks().forEach(check -> update.accept(ids.checks, check.id()));
+    Agent agent = new Agent(service.namespace(), details.node().name());
+    Ids ids = table.computeIfAbsent(agent, any -> new Ids());
+    ids.services.put(details.id(), name);
+    for (HealthCheck check : instance.checks()) {
+      ids.checks.put(check.id(), name);
+    }
+  }
+
+  /** An id that another instance has taken meanwhile stays with that. */
+  private void remove(ServiceName service, @Nullable Instance instance) {
+    if (instance == null || !ConsulDetails.isConsuls(instance)) {
+      return;
+    }
+    ConsulDetails details = ConsulDetails.of(instance);
+    InstanceName name = new InstanceName(service, instance.id());
+    Agent agent = new Agent(service.namespace(), details.node().name());
+    Ids ids = agents.getOrDefault(agent, new Ids());
+    ids.services.remove(details.id(), name);
+    for (HealthCheck check : instance.checks()) {
+      ids.checks.remove(check.id(), name);
+    }
     if (ids.services.isEmpty()) {
-      nodes.remove(node);
+      agents.remove(agent);
     }
   }
 }

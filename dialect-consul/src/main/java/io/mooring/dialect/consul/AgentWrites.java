@@ -3,177 +3,150 @@ package io.mooring.dialect.consul;
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.dialect.Exchange;
-import io.mooring.dialect.HttpReply;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.service.call.CallContext;
+import io.mooring.dialect.consul.AgentIndex.Agent;
+import io.mooring.dialect.consul.AgentIndex.Ids;
+import io.mooring.dialect.consul.ServiceDefinition.OtherChecks;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Registrations, their checks, and maintenance. Confined to its loop. */
+/**
+ * Registrations, their checks, and maintenance: the writes below {@code agent} and {@code catalog}.
+ * Requests name services and checks by ids that are unique on their node. Confined to its loop.
+ */
 final class AgentWrites {
 
-  private static final HttpReply DONE = HttpReply.empty(200);
+  private static final int MAX_BODY_BYTES = 4 << 20;
+
+  private static final HttpReply AGENT_DONE = HttpReply.empty(200);
+  private static final HttpReply CATALOG_DONE = HttpReply.json(200, true);
   private static final String DEFAULT_REASON =
       "Maintenance mode is enabled for this service, but no reason was provided.";
 
-  private final RegistryAccess registry;
+  /** Finds an instance among those of an agent. */
+  private interface Lookup {
+    @Nullable InstanceName in(Ids ids);
+  }
+
+  private final InstanceAccess instances;
   private final AgentIndex index;
 
   AgentWrites(RegistryAccess registry, AgentIndex index) {
-    this.registry = registry;
+    this.instances = registry.instances();
     this.index = index;
   }
 
-  void addTo(ConsulApi router) {
-    router.add("PUT", "agent/service/register", this::register);
-    router.add("PUT", "agent/service/deregister/", this::deregister);
-    router.add("PUT", "agent/service/maintenance/", this::maintenance);
-    router.add("PUT", "agent/check/register", this::registerCheck);
-    router.add("PUT", "agent/check/deregister/", this::deregisterCheck);
-    Map.of(
-            "pass",
-            ServiceEntry.PASSING,
-            "warn",
-            ServiceEntry.WARNING,
-            "fail",
-            ServiceEntry.CRITICAL)
-        .forEach(
-            (verb, status) -> {
-              ConsulApi.Route route = call -> report(call, status, call.text("note"));
-              router.add("PUT", "agent/check/" + verb + "/", route);
-            });
-    router.add(
-        "PUT",
-        "agent/check/update/",
-        call -> report(call, call.body().text("Status"), call.body().text("Output")));
-    router.add("PUT", "catalog/register", this::registerInCatalog);
-    router.add("PUT", "catalog/deregister", this::deregisterInCatalog);
+  void addTo(ConsulApi api) {
+    api.add("PUT", "agent/service/register", this::register).body(MAX_BODY_BYTES);
+    api.add("PUT", "agent/service/deregister/", this::deregister);
+    api.add("PUT", "agent/service/maintenance/", this::maintenance);
+    api.add("PUT", "agent/check/register", this::registerCheck).body(MAX_BODY_BYTES);
+    api.add("PUT", "agent/check/deregister/", this::deregisterCheck);
+    api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")));
+    api.add("PUT", "agent/check/warn/", call -> heartbeat(call, State.WARNING, call.text("note")));
+    api.add("PUT", "agent/check/fail/", call -> heartbeat(call, State.CRITICAL, call.text("note")));
+    api.add("PUT", "agent/check/update/", this::updateCheck).body(MAX_BODY_BYTES);
+    api.add("PUT", "catalog/register", this::registerInCatalog).body(MAX_BODY_BYTES);
+    api.add("PUT", "catalog/deregister", this::deregisterInCatalog).body(MAX_BODY_BYTES);
   }
 
-  /** Turns a broken rule of the catalogue into an error for the caller. */
-  static <T> T checked(Supplier<T> parse) {
-    try {
-      return parse.get();
-    } catch (IllegalArgumentException e) {
-      throw Exchange.invalid(String.valueOf(e.getMessage()));
-    }
-  }
+  // Services.
 
   private Future<HttpReply> register(Call call) {
-    ServiceDefinition sent =
-        checked(
-            () -> ServiceDefinition.ofAgent(call.body(), call.node(), call.exchange().caller()));
-    return store(call, sent, !call.isTrue("replace-existing-checks")).map(DONE);
+    ConsulDetails.Node node = new ConsulDetails.Node(call.node(), call.exchange().caller());
+    ServiceDefinition sent = ServiceDefinition.ofAgent(call.body(), node);
+    OtherChecks otherChecks =
+        call.isTrue("replace-existing-checks") ? OtherChecks.REMOVE : OtherChecks.KEEP;
+    return store(call, sent, otherChecks).map(AGENT_DONE);
   }
 
   private Future<HttpReply> registerInCatalog(Call call) {
     Fields body = call.body();
-    call.inScope(body.object("Service"));
-    return store(call, checked(() -> ServiceDefinition.ofCatalog(body)), true)
-        .map(HttpReply.json(200, true));
+    call.requireInScope(body.object("Service"));
+    return store(call, ServiceDefinition.ofCatalog(body), OtherChecks.KEEP).map(CATALOG_DONE);
   }
 
-  /** An id that had another service's name leaves that service. */
-  private Future<?> store(Call call, ServiceDefinition sent, boolean keepChecks) {
-    CallContext context = call.context();
-    InstanceName name = sent.kept().nameIn(call.namespace());
-    AgentIndex.Node node = new AgentIndex.Node(call.namespace(), sent.kept().node());
-    return registry
-        .admit(context, name, sent.checks().stream().map(CheckDefinition::check).toList())
-        .compose(admitted -> index.read(context, node, true))
+  /** The ids are freed first: after the registration, a repeated request would not find them. */
+  private Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
+    InstanceName name = sent.details().nameIn(call.namespace());
+    Agent agent = new Agent(call.namespace(), sent.details().node().name());
+    return instances
+        .admit(call.requester(), name, sent.healthChecks())
+        .compose(admitted -> index.read(call.requester(), agent, Consistency.LINEARIZABLE))
         .compose(
             found -> {
-              InstanceName before = found.ids().services.get(sent.kept().id());
-              Future<?> taken = takeOver(call, found.ids(), sent.checks(), before);
-              // First, since a repeated request would no longer find the old one.
-              Future<?> left =
-                  before == null || before.equals(name)
-                      ? Future.succeededFuture()
-                      : change(call, before, (draft, kept) -> null);
-              return Future.all(taken, left)
-                  .compose(
-                      done ->
-                          registry.edit(
-                              context, name, stored -> sent.replace(name, stored, keepChecks)));
-            });
-  }
-
-  /** A heartbeat names only its check, so a new check takes its id from any other service. */
-  private Future<?> takeOver(
-      Call call, AgentIndex.Ids ids, List<CheckDefinition> checks, @Nullable InstanceName owner) {
-    List<Future<?>> all = new ArrayList<>();
-    for (CheckDefinition sent : checks) {
-      String id = sent.check().id();
-      InstanceName holder = ids.checks.get(id);
-      if (holder != null && !holder.equals(owner)) {
-        all.add(change(call, holder, (draft, kept) -> without(id, draft, kept)));
-      }
-    }
-    return Future.all(all);
-  }
-
-  /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
-  private static @Nullable Draft without(String checkId, Draft draft, ConsulDetails kept) {
-    HealthCheck lost = draft.check(checkId);
-    boolean watched = lost != null && (lost.ttlSeconds() > 0 || lost.probe() != null);
-    return watched && draft.checks().size() == 1 ? null : kept.into(draft.removeCheck(checkId));
-  }
-
-  private interface Update {
-    @Nullable Draft apply(Draft stored, ConsulDetails kept);
-  }
-
-  private Future<Boolean> change(Call call, InstanceName name, Update update) {
-    return registry.edit(
-        call.context(),
-        name,
-        stored -> {
-          ConsulDetails kept = ConsulDetails.of(stored);
-          return stored == null || kept == null ? stored : update.apply(stored, kept);
-        });
-  }
-
-  private Future<InstanceName> withService(Call call, String id) {
-    return find(call, ids -> ids.services.get(id), "Unknown service ID \"" + id + "\"");
-  }
-
-  /** Some clients register again on the code, and others on the text of older servers. */
-  private static String unknownCheck(String id) {
-    return "Unknown check ID \"%s\": CheckID \"%s\" does not have associated TTL".formatted(id, id);
-  }
-
-  private interface Lookup {
-    @Nullable InstanceName in(AgentIndex.Ids ids);
-  }
-
-  private Future<InstanceName> find(Call call, Lookup lookup, String unknown) {
-    Predicate<AgentIndex.Ids> has = ids -> lookup.in(ids) != null;
-    return index
-        .find(call.context(), AgentIndex.Node.of(call), has)
-        .map(
-            found -> {
-              InstanceName name = lookup.in(found.ids());
-              if (name == null) {
-                var unused = found.reading().whole();
-                String hint = ". Another address has this id; see --consul-nodes=shared";
-                throw Exchange.error(Code.NOT_FOUND, unknown + (index.anyNodeHas(has) ? hint : ""));
+              if (found.reading().view().instance(name) == null) {
+                var unused = found.reading().whole(); // a full catalogue takes no further instance
               }
-              return name;
-            });
+              return freeIds(call, found.ids(), sent, name);
+            })
+        .compose(
+            freed ->
+                instances.register(
+                    call.requester(),
+                    name,
+                    List.of(),
+                    earlier -> sent.toDraft(name, earlier, otherChecks)));
+  }
+
+  /** An id that is registered under another service's name leaves that service. */
+  private Future<?> freeIds(Call call, Ids ids, ServiceDefinition sent, InstanceName name) {
+    InstanceName earlier = ids.services.get(sent.details().id());
+    Future<?> checksFreed = freeCheckIds(call, ids, sent.checks(), earlier);
+    if (earlier == null || earlier.equals(name)) {
+      return checksFreed;
+    }
+    return Future.all(checksFreed, remove(call, earlier));
   }
 
   private Future<HttpReply> deregister(Call call) {
-    return withService(call, call.required("service ID"))
-        .compose(name -> change(call, name, (draft, kept) -> null))
-        .map(DONE);
+    return findService(call, call.requiredRest("service ID"))
+        .compose(name -> remove(call, name))
+        .map(AGENT_DONE);
+  }
+
+  private Future<Boolean> remove(Call call, InstanceName name) {
+    return instances.update(call.requester(), name, own -> null);
+  }
+
+  private Future<HttpReply> deregisterInCatalog(Call call) {
+    Fields body = call.body();
+    if (!body.isSet("Node")) {
+      throw Exchange.invalid("Must provide node");
+    }
+    Agent agent = new Agent(call.namespace(), body.text("Node"));
+    String serviceId = body.text("ServiceID");
+    String checkId = body.text("CheckID");
+    return index
+        .read(call.requester(), agent, Consistency.LINEARIZABLE)
+        .map(found -> removeNamed(call, found.ids(), serviceId, checkId))
+        .compose(removals -> Future.all(removals.toList()))
+        .map(CATALOG_DONE);
+  }
+
+  /** Removes a service if one is named, or else a check, or else all services of the node. */
+  private Stream<Future<Boolean>> removeNamed(
+      Call call, Ids ids, String serviceId, String checkId) {
+    if (!serviceId.isEmpty()) {
+      return Stream.ofNullable(ids.services.get(serviceId)).map(name -> remove(call, name));
+    }
+    if (!checkId.isEmpty()) {
+      return Stream.ofNullable(ids.checks.get(checkId))
+          .map(name -> removeCheck(call, name, checkId));
+    }
+    return List.copyOf(ids.services.values()).stream().map(name -> remove(call, name));
   }
 
   private Future<HttpReply> maintenance(Call call) {
@@ -182,11 +155,17 @@ final class AgentWrites {
     }
     String given = call.text("reason").isEmpty() ? DEFAULT_REASON : call.text("reason");
     String reason = call.isTrue("enable") ? given : "";
-    return withService(call, call.required("service ID"))
+    return findService(call, call.requiredRest("service ID"))
         .compose(
-            name -> change(call, name, (draft, kept) -> kept.inMaintenance(reason).into(draft)))
-        .map(DONE);
+            name ->
+                instances.update(
+                    call.requester(),
+                    name,
+                    own -> ConsulDetails.of(own).withMaintenance(reason).writeTo(own)))
+        .map(AGENT_DONE);
   }
+
+  // Checks.
 
   private Future<HttpReply> registerCheck(Call call) {
     Fields body = call.body();
@@ -195,77 +174,107 @@ final class AgentWrites {
           "A check needs a Name and a ServiceID: Mooring has no checks of nodes");
     }
     String id = body.text("ID", body.text("CheckID", body.text("Name")));
-    CheckDefinition sent = checked(() -> CheckDefinition.parse(body, id, call.exchange().caller()));
-    Update add =
-        (draft, kept) -> {
-          sent.into(draft, draft.check(id));
-          kept.checks().put(id, sent.names());
-          return kept.into(draft);
-        };
-    return withService(call, body.text("ServiceID"))
-        .compose(
-            name ->
-                registry
-                    .admit(call.context(), name, List.of(sent.check()))
-                    .compose(admitted -> index.read(call.context(), AgentIndex.Node.of(call), true))
-                    .compose(found -> takeOver(call, found.ids(), List.of(sent), name))
-                    .compose(taken -> change(call, name, add)))
-        .map(DONE);
+    CheckDefinition sent = CheckDefinition.ofAgent(body, id, call.exchange().caller());
+    return findService(call, body.text("ServiceID"))
+        .compose(name -> addCheck(call, name, sent))
+        .map(AGENT_DONE);
+  }
+
+  private Future<Boolean> addCheck(Call call, InstanceName name, CheckDefinition sent) {
+    return instances
+        .admit(call.requester(), name, List.of(sent.check()))
+        .compose(admitted -> index.read(call.requester(), Agent.of(call), Consistency.LINEARIZABLE))
+        .compose(found -> freeCheckIds(call, found.ids(), List.of(sent), name))
+        .compose(freed -> instances.update(call.requester(), name, own -> withCheck(own, sent)));
+  }
+
+  private static Draft withCheck(Draft own, CheckDefinition sent) {
+    sent.addTo(own, own.check(sent.id()));
+    return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
+  }
+
+  /**
+   * A heartbeat names only its check, so a new check takes its id from any other service.
+   *
+   * @param owner the instance that may keep these ids; null for none
+   */
+  private Future<?> freeCheckIds(
+      Call call, Ids ids, List<CheckDefinition> checks, @Nullable InstanceName owner) {
+    List<Future<?>> updates = new ArrayList<>();
+    for (CheckDefinition check : checks) {
+      InstanceName holder = ids.checks.get(check.id());
+      if (holder != null && !holder.equals(owner)) {
+        updates.add(instances.update(call.requester(), holder, own -> giveUp(own, check.id())));
+      }
+    }
+    return Future.all(updates);
+  }
+
+  /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
+  private static @Nullable Draft giveUp(Draft own, String checkId) {
+    HealthCheck lost = own.check(checkId);
+    if (lost != null && CheckDefinition.isLive(lost) && own.checks().size() == 1) {
+      return null;
+    }
+    return withoutCheck(own, checkId);
   }
 
   private Future<HttpReply> deregisterCheck(Call call) {
-    String id = call.required("check ID");
-    return find(call, ids -> ids.checks.get(id), unknownCheck(id))
-        .compose(name -> removeCheck(call, name, id))
-        .map(DONE);
+    String id = call.requiredRest("check ID");
+    return findCheck(call, id).compose(name -> removeCheck(call, name, id)).map(AGENT_DONE);
   }
 
-  private Future<Boolean> removeCheck(Call call, InstanceName name, String id) {
-    return change(call, name, (draft, kept) -> kept.into(draft.removeCheck(id)));
+  private Future<Boolean> removeCheck(Call call, InstanceName name, String checkId) {
+    return instances.update(call.requester(), name, own -> withoutCheck(own, checkId));
   }
 
-  /** A heartbeat. It writes nothing while the status stays. */
-  private Future<HttpReply> report(Call call, String status, String output) {
-    String id = call.required("check ID");
-    HealthCheck.State state = CheckDefinition.state(status);
-    return find(call, ids -> ids.checks.get(id), unknownCheck(id))
-        .compose(
-            name ->
-                registry
-                    .registrar()
-                    .renewCheck(
-                        call.context(), name, registry.view().instance(name), id, state, output))
-        .compose(registry::published)
-        .map(found -> found ? DONE : HttpReply.text(404, unknownCheck(id)));
+  private static Draft withoutCheck(Draft own, String checkId) {
+    return ConsulDetails.of(own).writeTo(own.removeCheck(checkId));
   }
 
-  private Future<HttpReply> deregisterInCatalog(Call call) {
+  private Future<HttpReply> updateCheck(Call call) {
     Fields body = call.body();
-    if (!body.isSet("Node")) {
-      throw Exchange.invalid("Must provide node");
-    }
-    String service = body.text("ServiceID");
-    String check = service.isEmpty() ? body.text("CheckID") : "";
+    return heartbeat(call, CheckDefinition.parseState(body.text("Status")), body.text("Output"));
+  }
+
+  /** Renews a TTL check. It writes nothing while the state stays, not even a new output. */
+  private Future<HttpReply> heartbeat(Call call, State state, String output) {
+    String id = call.requiredRest("check ID");
+    return findCheck(call, id)
+        .compose(name -> instances.renewCheck(call.requester(), name, id, state, output))
+        .map(renewed -> renewed ? AGENT_DONE : HttpReply.text(404, unknownCheck(id)));
+  }
+
+  // Ids.
+
+  private Future<InstanceName> findService(Call call, String id) {
+    return find(call, ids -> ids.services.get(id), "Unknown service ID \"" + id + "\"");
+  }
+
+  private Future<InstanceName> findCheck(Call call, String id) {
+    return find(call, ids -> ids.checks.get(id), unknownCheck(id));
+  }
+
+  /** Some clients register again on the code, and others on the text of older servers. */
+  private static String unknownCheck(String id) {
+    return "Unknown check ID \"" + id + "\": CheckID \"" + id + "\" does not have associated TTL";
+  }
+
+  /** Finds an instance of the caller's node, or fails with 404 and a text. */
+  private Future<InstanceName> find(Call call, Lookup lookup, String unknown) {
+    Predicate<Ids> hasId = ids -> lookup.in(ids) != null;
     return index
-        .read(call.context(), new AgentIndex.Node(call.namespace(), body.text("Node")), true)
-        .compose(
+        .find(call.requester(), Agent.of(call), hasId)
+        .map(
             found -> {
-              AgentIndex.Ids ids = found.ids();
-              List<InstanceName> names =
-                  service.isEmpty() && check.isEmpty()
-                      ? List.copyOf(ids.services.values())
-                      : Stream.ofNullable(
-                              check.isEmpty() ? ids.services.get(service) : ids.checks.get(check))
-                          .toList();
-              return Future.all(
-                  names.stream()
-                      .map(
-                          name ->
-                              check.isEmpty()
-                                  ? change(call, name, (draft, kept) -> null)
-                                  : removeCheck(call, name, check))
-                      .toList());
-            })
-        .map(HttpReply.json(200, true));
+              InstanceName name = lookup.in(found.ids());
+              if (name != null) {
+                return name;
+              }
+              var unused = found.reading().whole();
+              String hint = ". Another address has this id; see --consul-nodes=shared";
+              throw Exchange.error(
+                  Code.NOT_FOUND, index.anyAgentHas(hasId) ? unknown + hint : unknown);
+            });
   }
 }

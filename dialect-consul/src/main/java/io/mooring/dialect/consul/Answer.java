@@ -1,11 +1,20 @@
 package io.mooring.dialect.consul;
 
-import io.mooring.dialect.HttpReply;
+import io.mooring.registry.web.HttpReply;
 
 /**
- * The result of a query.
+ * The result of a read that has an index.
  *
- * @param index the revision of its last change, as far as that is known
+ * @param index the revision of the result's last change, or a later one if that is not known
  * @param revision that of the state which was read
  */
-record Answer(HttpReply reply, long index, long revision) {}
+record Answer(HttpReply reply, long index, long revision) {
+
+  Answer withIndex(long other) {
+    return new Answer(reply, other, revision);
+  }
+
+  boolean hasContentOf(Answer other) {
+    return reply.hasContentOf(other.reply);
+  }
+}

@@ -1,277 +1,311 @@
 package io.mooring.dialect.consul;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.mvccpb.Event;
-import io.mooring.config.GoDuration;
-import io.mooring.dialect.Exchange;
-import io.mooring.dialect.HttpReply;
-import io.mooring.dialect.RegistryAccess;
-import io.mooring.eventloop.Loop;
-import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Lets reads with {@code ?index} wait for a change. Requests that select the same for the same user
- * share one topic, which is evaluated once for all of them. Confined to its loop.
+ * Lets a read wait until its result differs from the one that the client has.
+ *
+ * <p>The client sends the index of its result, and relies on this contract:
+ *
+ * <ol>
+ *   <li>Without an index, or if the result has a greater one, the answer comes at once.
+ *   <li>A changed result always has a greater index than the client's. Go's watches and
+ *       consul-template skip an answer with an equal index, so the change would be lost.
+ *   <li>When the time is over, the answer is the whole result with the client's index. Spring
+ *       refreshes an application whenever an index differs, even downwards.
+ *   <li>A member that has not reached the client's index does not answer with its older state
+ *       before the time is over. Then it sends its own index, and the client begins again.
+ *   <li>An answer without a change is allowed at any time.
+ * </ol>
+ *
+ * <p>Requests that select the same for the same user share a <i>topic</i>, which reads once for all
+ * of them and keeps one copy of the result. It exists while it has a waiter.
+ *
+ * <pre>
+ *   topic     event                                  next
+ *   IDLE      its source reports a change            READING
+ *   READING   the read has every reported change     IDLE
+ *   READING   a change was reported meanwhile        PAUSING
+ *   PAUSING   the pause is over                      READING
+ *   any       the read or the subscription fails     all waiters are released
+ *   any       the last waiter has left               CLOSED
+ * </pre>
+ *
+ * <p>One for each client loop, and confined to it.
  */
 final class BlockingQueries {
 
-  private static final long DEFAULT_WAIT_NS = TimeUnit.MINUTES.toNanos(5);
-  private static final long MAX_WAIT_NS = TimeUnit.MINUTES.toNanos(10);
-
-  /** Up to this part is added to a wait at random, so that clients do not return together. */
-  private static final int JITTER_PART = 16;
-
-  /** A topic that takes long to evaluate uses at most a third of a thread. */
+  /** A topic pauses for this multiple of a read's time, so it uses a third of a thread at most. */
   private static final int PAUSE_FACTOR = 2;
 
-  /**
-   * What a query depends on.
-   *
-   * @param user tells apart those who may see different results
-   * @param evaluate reads the present result, with the permissions that the user has then
-   * @param keys those whose changes count; null for any change of the catalogue
-   */
-  record Source(String user, Supplier<Future<Answer>> evaluate, @Nullable KeyRange keys) {
+  /** What the queries need of their member and their loop. */
+  interface Member {
+    long nowNs();
 
-    static Source ofCatalogue(String user, Supplier<Future<Answer>> evaluate) {
-      return new Source(user, evaluate, null);
-    }
+    /** Runs a task after a delay, and returns what cancels it. */
+    Runnable timer(long delayNs, Runnable task);
+
+    /** Returns the revision that the member has applied. */
+    long revision();
+
+    /** Returns how many requests may wait on all loops together. */
+    int maxWaiting();
   }
 
-  private final RegistryAccess registry;
-  private final Loop loop;
-  private final AtomicInteger waiting;
+  /** The data that a query selects. */
+  interface Source {
+    /** Reads the present result, with the permissions that the user has now. It may throw. */
+    Future<Answer> read();
+
+    /** Reports what may change the result after a revision, and returns what ends the reports. */
+    Runnable subscribe(long afterRevision, Subscriber subscriber);
+
+    /**
+     * Returns whether a greater index is a change by itself, as in the KV. That of a list of
+     * services also rises with instances that the query does not select.
+     */
+    boolean hasExactIndex();
+  }
+
+  /** Receives the reports of a {@link Source}, never during its call of subscribe. */
+  interface Subscriber {
+    /** The result may have changed. A read has the change once it has reached the revision. */
+    void onChange(long revision);
+
+    /** No further change will be reported. */
+    void onEnd();
+  }
+
+  /**
+   * What a client asks for.
+   *
+   * @param topic equal for two requests only if they select the same for the same user
+   * @param index that of the result which the client has
+   */
+  record Request(String topic, long index, long waitNs) {}
+
+  private enum State {
+    IDLE,
+    READING,
+    PAUSING,
+    CLOSED
+  }
+
+  private final Member member;
+  private final AtomicInteger waitingOnAllLoops;
   private final Map<String, Topic> topics = new HashMap<>();
-  private final SplittableRandom jitter;
-  private volatile boolean hasTopics;
   private boolean closed;
 
-  /** Takes the count of waiting queries that all loops of a member share. */
-  BlockingQueries(RegistryAccess registry, AtomicInteger waiting) {
-    this.registry = registry;
-    this.loop = registry.loop();
-    this.waiting = waiting;
-    this.jitter = new SplittableRandom(loop.nowNs());
-    registry.onChange(
-        () -> hasTopics,
-        () ->
-            List.copyOf(topics.values()).stream()
-                .filter(topic -> topic.source.keys == null)
-                .forEach(Topic::changed));
+  BlockingQueries(Member member, AtomicInteger waitingOnAllLoops) {
+    this.member = member;
+    this.waitingOnAllLoops = waitingOnAllLoops;
   }
 
-  /** Replies with a first answer, unless the request has that one already and wants to wait. */
-  Future<HttpReply> reply(Call call, Answer first, Source source) {
-    long index = call.unsigned("index");
-    long waitNs = waitNs(call);
-    if (index == 0 || Long.compareUnsigned(first.index(), index) > 0 || closed) {
-      return Future.succeededFuture(withIndex(first, first.index()));
-    }
-    if (waiting.incrementAndGet() > registry.maxWaiting()) {
-      waiting.decrementAndGet();
+  /** Returns whether a client with an index, or 0, must wait, or else gets its first answer. */
+  boolean mustWait(long clientIndex, Answer first) {
+    return !closed && clientIndex != 0 && first.index() <= clientIndex;
+  }
+
+  /**
+   * Begins the wait of a request that {@link #mustWait}.
+   *
+   * @param first what the request has read
+   * @throws io.mooring.api.error.EtcdException if too many requests wait
+   */
+  Waiter add(Request request, Answer first, Source source) {
+    if (waitingOnAllLoops.incrementAndGet() > member.maxWaiting()) {
+      waitingOnAllLoops.decrementAndGet();
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
-    String key =
-        call.selector() + first.reply().status() + source.user; // the keys may depend on it
-    Topic known = topics.get(key);
-    Topic topic = known == null ? new Topic(key, source, first) : known;
-    boolean same = first.reply().hasContentOf(topic.last.reply()); // then one copy serves all
-    Answer kept = same ? new Answer(topic.last.reply(), first.index(), first.revision()) : first;
-    Waiter waiter = new Waiter(topic, kept, index < 0 ? Long.MAX_VALUE : index, waitNs);
-    topic.waiters.add(waiter);
-    topic.joined.add(waiter);
-    if (known == null) {
-      topics.put(key, topic);
-      hasTopics = true;
-      topic.subscribe();
-    } else {
-      waiter.offer(topic.last);
+    Topic topic = topics.get(request.topic());
+    if (topic == null) {
+      topic = new Topic(request.topic(), source, first);
+      topics.put(request.topic(), topic);
     }
-    call.exchange().hold(waiter::giveUp);
-    return waiter.reply.future();
+    Waiter waiter = new Waiter(topic, request, first.revision());
+    topic.add(waiter, first);
+    return waiter;
   }
 
-  private long waitNs(Call call) {
-    Long ns = call.text("wait").isEmpty() ? Long.valueOf(0) : GoDuration.parse(call.text("wait"));
-    if (ns == null) {
-      throw Exchange.invalid("Invalid wait time");
-    }
-    long waitNs = ns <= 0 ? DEFAULT_WAIT_NS : Math.min(ns, MAX_WAIT_NS);
-    return waitNs + jitter.nextLong(waitNs / JITTER_PART + 1);
-  }
-
-  private HttpReply withIndex(Answer answer, long index) {
-    Map<String, String> headers = new HashMap<>(answer.reply().headers());
-    headers.put("X-Consul-Index", Long.toString(Math.max(1, index)));
-    headers.put("X-Consul-KnownLeader", Boolean.toString(registry.leaderId() != 0));
-    headers.put("X-Consul-LastContact", Long.toString(registry.leaderlessNs() / 1_000_000));
-    return new HttpReply(answer.reply().status(), headers, answer.reply().body());
-  }
-
-  /** Answers all that wait, and lets no more wait. */
+  /** Answers all requests that wait, and lets no more wait. */
   void close() {
     closed = true;
-    List.copyOf(topics.values()).forEach(Topic::release);
+    List.copyOf(topics.values()).forEach(Topic::releaseAll);
   }
 
-  private final class Waiter {
+  /** One request that waits. */
+  final class Waiter {
     private final Topic topic;
-    private final Answer first;
-    private final long index;
-    private final Promise<HttpReply> reply = Promise.promise();
-    private final Loop.Timer timeout;
+    private final long clientIndex;
 
-    Waiter(Topic topic, Answer first, long index, long waitNs) {
+    /** The client knows this state, so only a later one can be news. */
+    private final long knownRevision;
+
+    /** Whether the client was ahead of this member, which thus never saw the client's result. */
+    private final boolean clientWasAhead;
+
+    private final Promise<Answer> answer = Promise.promise();
+    private final Runnable cancelTimeout;
+
+    private Waiter(Topic topic, Request request, long firstRevision) {
       this.topic = topic;
-      this.first = first;
-      this.index = index;
-      this.timeout = loop.timer(waitNs, this::giveUp);
+      this.clientIndex = request.index();
+      this.knownRevision = Math.max(firstRevision, clientIndex);
+      this.clientWasAhead = clientIndex > firstRevision;
+      this.cancelTimeout = member.timer(request.waitNs(), this::release);
     }
 
-    /** A change must come with a greater index, or clients skip it. */
-    void offer(Answer answer) {
-      if (answer.revision() <= Math.max(first.revision(), index)) {
-        return;
-      }
-      boolean rose = answer.index() > index;
-      // A member that lagged behind the client does not know what that has seen.
-      boolean byIndex = topic.source.keys != null || first.revision() < index;
-      if ((rose && byIndex) || !answer.reply().hasContentOf(first.reply())) {
-        end(answer, rose ? answer.index() : answer.revision());
+    /** Completes with the result, and the index that the client is to get. */
+    Future<Answer> answer() {
+      return answer.future();
+    }
+
+    /** Ends the wait without a change, as when its time is over. Further calls have no effect. */
+    void release() {
+      if (leave()) {
+        answer.complete(withUnchangedIndex(topic.latest));
       }
     }
 
-    /** The client keeps its index if this member has reached that, since a lower one is news. */
-    void giveUp() {
-      Answer answer = topic.last.revision() > first.revision() ? topic.last : first;
-      end(answer, registry.revision() >= index ? Math.max(index, answer.index()) : answer.index());
+    private Answer withUnchangedIndex(Answer result) {
+      if (member.revision() < clientIndex) {
+        return result;
+      }
+      return result.withIndex(Math.max(clientIndex, result.index()));
     }
 
-    private void end(Answer answer, long newIndex) {
-      if (topic.waiters.remove(this)) {
-        topic.joined.remove(this);
-        waiting.decrementAndGet();
-        timeout.cancel();
-        if (topic.waiters.isEmpty()) {
-          topic.close();
-        }
-        reply.complete(withIndex(answer, newIndex));
+    private boolean isNews(Answer result, boolean contentChanged) {
+      if (result.revision() <= knownRevision) {
+        return false;
       }
+      boolean indexTells = topic.source.hasExactIndex() && result.index() > clientIndex;
+      return contentChanged || indexTells || clientWasAhead;
+    }
+
+    /** A delete may leave the index where it was; the revision is greater in any case. */
+    private void deliver(Answer news) {
+      if (leave()) {
+        answer.complete(news.index() > clientIndex ? news : news.withIndex(news.revision()));
+      }
+    }
+
+    /** Returns false if the wait had ended before. */
+    private boolean leave() {
+      if (!topic.remove(this)) {
+        return false;
+      }
+      waitingOnAllLoops.decrementAndGet();
+      cancelTimeout.run();
+      return true;
     }
   }
 
-  private final class Topic implements LocalClient.WatchListener {
+  private final class Topic implements Subscriber {
     private final String key;
     private final Source source;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
+    private final Runnable unsubscribe;
+    private State state = State.IDLE;
 
-    /** Those that may know a newer state than the last answer. */
-    private final Set<Waiter> joined = new HashSet<>();
+    /** The newest result. Each waiter's client has its content, unless it was ahead. */
+    private Answer latest;
 
-    private Answer last;
-    private LocalClient.@Nullable Watch watch;
-    private boolean evaluating;
-    private boolean changedMeanwhile;
+    /** The revision of the newest reported change. A stale read may not have it yet. */
+    private long reportedRevision;
 
-    /** Of the newest event. A stale read may not have it yet. */
-    private long eventRevision;
+    /** Whether a change was reported after the current read began. */
+    private boolean reportedMeanwhile;
 
     Topic(String key, Source source, Answer first) {
       this.key = key;
       this.source = source;
-      this.last = first;
+      this.latest = first;
+      this.unsubscribe = source.subscribe(first.revision(), this);
     }
 
-    void subscribe() {
-      if (source.keys == null) {
-        if (registry.view().revision() != last.revision()) {
-          changed();
-        }
-        return;
+    /** Of the waiter's first result and the topic's, the newer may be news for the other side. */
+    void add(Waiter waiter, Answer first) {
+      waiters.add(waiter);
+      if (first.revision() > latest.revision()) {
+        publish(first);
+      } else if (waiter.isNews(latest, !latest.hasContentOf(first))) {
+        waiter.deliver(latest);
       }
-      registry
-          .store()
-          .watch(registry.registrar().asRoot(), source.keys, last.revision() + 1, this)
-          .onFailure(cause -> release())
-          .onSuccess(
-              opened -> {
-                watch = opened;
-                if (waiters.isEmpty()) {
-                  opened.close();
-                }
-              });
+    }
+
+    boolean remove(Waiter waiter) {
+      boolean removed = waiters.remove(waiter);
+      if (removed && waiters.isEmpty()) {
+        state = State.CLOSED;
+        topics.remove(key);
+        unsubscribe.run();
+      }
+      return removed;
     }
 
     @Override
-    public void onEvents(long revision, List<Event> events) {
-      eventRevision = events.get(events.size() - 1).getKv().getModRevision();
-      loop.execute(this::changed);
+    public void onChange(long revision) {
+      reportedRevision = Math.max(reportedRevision, revision);
+      reportedMeanwhile = true;
+      if (state == State.IDLE) {
+        read();
+      }
     }
 
     @Override
-    public void onEnd(String refusal) {
-      loop.execute(this::release);
+    public void onEnd() {
+      releaseAll();
     }
 
-    void changed() {
-      changedMeanwhile = evaluating;
-      if (evaluating || waiters.isEmpty()) {
-        return;
-      }
-      evaluating = true;
-      long startNs = loop.nowNs();
+    private void read() {
+      state = State.READING;
+      reportedMeanwhile = false;
+      long startNs = member.nowNs();
       Future.succeededFuture(source)
-          .compose(any -> source.evaluate.get())
-          .onFailure(cause -> release())
-          .onSuccess(answer -> evaluated(answer, loop.nowNs() - startNs));
+          .compose(Source::read)
+          .onSuccess(result -> onRead(result, member.nowNs() - startNs))
+          .onFailure(cause -> releaseAll()); // the next request meets the error, if it lasts
     }
 
-    private void evaluated(Answer answer, long tookNs) {
-      boolean same =
-          (source.keys == null || answer.index() == last.index())
-              && answer.reply().hasContentOf(last.reply());
-      last = answer;
-      List.copyOf(same ? joined : waiters).forEach(waiter -> waiter.offer(answer));
-      joined.removeIf(
-          waiter ->
-              waiter.first.revision() >= waiter.index
-                  && waiter.first.revision() <= answer.revision());
-      evaluating = changedMeanwhile || answer.revision() < eventRevision;
-      if (evaluating) {
-        loop.timer(
-            PAUSE_FACTOR * tookNs,
-            () -> {
-              evaluating = false;
-              changed();
-            });
+    private void onRead(Answer result, long tookNs) {
+      if (result.revision() >= latest.revision()) {
+        publish(result);
+      }
+      if (state == State.CLOSED) {
+        return;
+      }
+      if (reportedMeanwhile || result.revision() < reportedRevision) {
+        state = State.PAUSING;
+        member.timer(PAUSE_FACTOR * tookNs, this::endPause);
+      } else {
+        state = State.IDLE;
       }
     }
 
-    /** An answer without a change is allowed; the next request meets the error, if it lasts. */
-    void release() {
-      List.copyOf(waiters).forEach(Waiter::giveUp);
+    private void endPause() {
+      if (state == State.PAUSING) {
+        read();
+      }
     }
 
-    void close() {
-      topics.remove(key, this);
-      hasTopics = !topics.isEmpty();
-      if (watch != null) {
-        watch.close();
-      }
+    private void publish(Answer result) {
+      boolean contentChanged = !result.hasContentOf(latest);
+      latest = result;
+      List<Waiter> due =
+          waiters.stream().filter(waiter -> waiter.isNews(result, contentChanged)).toList();
+      due.forEach(waiter -> waiter.deliver(result));
+    }
+
+    void releaseAll() {
+      List.copyOf(waiters).forEach(Waiter::release);
     }
   }
 }

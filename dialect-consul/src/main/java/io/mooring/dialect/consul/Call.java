@@ -1,9 +1,9 @@
 package io.mooring.dialect.consul;
 
 import io.mooring.catalogue.Namespace;
-import io.mooring.dialect.Exchange;
-import io.mooring.eventloop.Loop;
-import io.mooring.service.call.CallContext;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -11,72 +11,95 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
- * A request to a route.
+ * A request to a route, with the rules that hold for all of Consul's requests. A method throws if
+ * the part that it reads is malformed.
  *
- * @param rest the decoded path after the route: a name, an id or a key
+ * @param rest the decoded path after the route: a name, an id or a key; may be empty
  */
-record Call(
-    Exchange exchange, ConsulSettings site, String rest, Map<String, List<String>> parameters) {
+record Call(Exchange exchange, ConsulSettings settings, String rest) {
 
-  private static final Set<String> NOT_OF_THE_RESULT =
+  /** The parameters that decide when and how a result is read, and not what it is. */
+  private static final Set<String> NOT_SELECTING =
       Set.of("index", "wait", "token", "stale", "consistent", "cached", "pretty");
 
-  CallContext context() {
-    return exchange.context();
-  }
-
-  /** Returns the caller's context with a new deadline, for a query that has waited. */
-  CallContext later() {
-    Loop loop = context().loop();
-    return new CallContext(
-        loop, loop.nowNs() + ConsulApi.TIMEOUT_NS, context().credentials(), false);
-  }
-
-  boolean has(String name) {
-    return parameters.containsKey(name);
-  }
-
-  List<String> all(String name) {
-    return parameters.getOrDefault(name, List.of());
-  }
-
-  /** Returns the value of a parameter; empty if there is none. */
-  String text(String name) {
-    return has(name) ? all(name).get(0) : "";
-  }
-
-  /** Returns a parameter that counts by its presence, and may have a value. */
-  boolean isTrue(String name) {
-    return switch (text(name).toLowerCase(Locale.ROOT)) {
-      case "", "1", "t", "true" -> has(name);
-      case "0", "f", "false" -> false;
-      default -> throw Exchange.invalid("Invalid value for ?" + name);
-    };
-  }
-
-  /** Returns a number of 64 bits without a sign; 0 if there is none. */
-  long unsigned(String name) {
-    try {
-      return text(name).isEmpty() ? 0 : Long.parseUnsignedLong(text(name));
-    } catch (NumberFormatException e) {
-      throw Exchange.invalid("Invalid " + name);
+  /** Throws if the parameters that any route takes are wrong. */
+  void checkCommonParameters() {
+    settings.requireLocal(text("dc"), text("partition"), text("peer"));
+    if (has("stale") && has("consistent")) {
+      throw Exchange.invalid("Cannot specify ?stale with ?consistent, conflicting semantics.");
     }
   }
 
+  Requester requester() {
+    return exchange.requester();
+  }
+
+  /** Returns the caller with a new deadline, for a query that has waited. */
+  Requester renewedRequester() {
+    return requester().withTimeout(ConsulApi.TIMEOUT_NS);
+  }
+
   /** Returns the rest of the path, which must not be empty. */
-  String required(String what) {
+  String requiredRest(String what) {
     if (rest.isEmpty()) {
       throw Exchange.invalid("Missing " + what);
     }
     return rest;
   }
 
+  boolean has(String parameter) {
+    return exchange.parameters().containsKey(parameter);
+  }
+
+  List<String> all(String parameter) {
+    return exchange.parameters().getOrDefault(parameter, List.of());
+  }
+
+  /** Returns the first value of a parameter; empty if there is none. */
+  String text(String parameter) {
+    return exchange.parameter(parameter);
+  }
+
+  /** Returns a parameter that counts by its presence, and may have a value. */
+  boolean isTrue(String parameter) {
+    return switch (text(parameter).toLowerCase(Locale.ROOT)) {
+      case "", "1", "t", "true" -> has(parameter);
+      case "0", "f", "false" -> false;
+      default -> throw Exchange.invalid("Invalid value for ?" + parameter);
+    };
+  }
+
+  /** Returns a number of 64 bits without a sign; 0 if there is none. */
+  long unsigned(String parameter) {
+    String digits = text(parameter);
+    try {
+      return digits.isEmpty() ? 0 : Long.parseUnsignedLong(digits);
+    } catch (NumberFormatException e) {
+      throw Exchange.invalid("Invalid " + parameter);
+    }
+  }
+
+  /** Throws if more than one of some parameters is present. */
+  void refuseTogether(String... parameters) {
+    if (Stream.of(parameters).filter(this::has).count() > 1) {
+      throw Exchange.invalid("Conflicting flags: " + String.join(", ", parameters));
+    }
+  }
+
+  ReadMode mode() {
+    if (has("stale")) {
+      return ReadMode.STALE;
+    }
+    return has("consistent") ? ReadMode.CONSISTENT : ReadMode.DEFAULT;
+  }
+
   Namespace namespace() {
     String name = has("ns") ? text("ns") : exchange.header("X-Consul-Namespace");
     if (name.isEmpty() || name.equals(Namespace.DEFAULT.name())) {
-      return site.namespace(); // clients of Consul's enterprise edition always send "default"
+      return settings.namespace(); // clients of Consul's enterprise edition always send "default"
     }
     if (!Namespace.isName(name)) {
       throw Exchange.invalid("Invalid namespace");
@@ -86,28 +109,31 @@ record Call(
 
   /** Returns the name of the caller's node. */
   String node() {
-    return site.sharedNode() ? ConsulSettings.SHARED_NODE : exchange.caller();
+    return settings.sharedNode() ? ConsulSettings.SHARED_NODE : exchange.caller();
   }
 
-  /** Returns the body, whose fields match in any case. */
+  /** Parses the body, which may be absent. */
   Fields body() {
-    return inScope(new Fields(exchange.body().length() == 0 ? new JsonObject() : exchange.json()));
+    JsonObject json = exchange.body().length() == 0 ? new JsonObject() : exchange.json();
+    Fields body = JsonFields.ofBody(json);
+    requireInScope(body);
+    return body;
   }
 
-  /** Returns a part of the body, or throws if that names another place than the request does. */
-  Fields inScope(Fields fields) {
-    site.check(fields.text("Datacenter"), fields.text("Partition"), fields.text("PeerName"));
-    if (!List.of("", Namespace.DEFAULT.name(), namespace().name())
-        .contains(fields.text("Namespace"))) {
+  /** Throws if a part of the body names another datacenter or namespace than the request. */
+  void requireInScope(Fields fields) {
+    settings.requireLocal(
+        fields.text("Datacenter"), fields.text("Partition"), fields.text("PeerName"));
+    List<String> allowed = List.of("", Namespace.DEFAULT.name(), namespace().name());
+    if (!allowed.contains(fields.text("Namespace"))) {
       throw Exchange.invalid("The body has another Namespace than the request; use ?ns=");
     }
-    return fields;
   }
 
-  /** Returns a text that is equal for two requests of a route only if they select the same. */
+  /** Returns a text that is equal for two requests only if they select the same. */
   String selector() {
-    Map<String, Object> selecting = new TreeMap<>(parameters);
-    selecting.keySet().removeAll(NOT_OF_THE_RESULT);
+    Map<String, Object> selecting = new TreeMap<>(exchange.parameters());
+    selecting.keySet().removeAll(NOT_SELECTING);
     return JsonArray.of(exchange.rawPath(), namespace().name(), new JsonObject(selecting)).encode();
   }
 }

@@ -2,18 +2,22 @@ package io.mooring.dialect.consul;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
-import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.Encodings;
-import io.mooring.dialect.Exchange;
 import io.mooring.dialect.FoldedNames;
-import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.service.call.CallContext;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -21,121 +25,305 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The reads below {@code catalog} and {@code health}, which see the instances of all protocols. */
+/**
+ * The reads below {@code catalog} and {@code health}, which see the instances of all protocols.
+ *
+ * <p>Names match in any case, so one service of Consul is a list of the catalogue's services. A
+ * long reply is put together from the cached encodings of single services.
+ */
 final class CatalogRoutes {
 
-  /** A read waits so long for the leader, and then takes this member's state. */
+  /** A read in the default mode waits so long for the leader, and then takes the local state. */
   private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final byte[] OPEN = {'['};
-  private static final byte[] COMMA = {','};
-  private static final byte[] CLOSE = {']'};
-  private static final Set<String> STATES =
-      Set.of("any", ServiceEntry.PASSING, ServiceEntry.WARNING, ServiceEntry.CRITICAL);
+  private static final String ANY_STATE = "any";
+  private static final Set<String> STATES = Set.of(ANY_STATE, "passing", "warning", "critical");
+
+  /** Go's watches compare whole answers, so the order is stable. */
+  private static final Comparator<ServiceEntry> BY_NODE_AND_ID =
+      Comparator.comparing((ServiceEntry entry) -> entry.node().name())
+          .thenComparing(entry -> entry.service().id());
 
   /** What all loops of a member share. */
-  static final class Shared {
+  static final class Caches {
     private final FoldedNames names = new FoldedNames();
-    private final Encodings<byte[]> elements = new Encodings<>();
-    private final Encodings<Optional<JsonArray>> tags = new Encodings<>();
+
+    /** What a service adds to a reply, as {@link JsonParts} takes it. */
+    private final Encodings<byte[]> parts;
+
+    Caches(MemoryBudget budget) {
+      this.parts = new Encodings<>(budget, part -> part.length);
+    }
   }
+
+  /** The key of a cached part. */
+  private record Part(String selector, String service) {}
 
   /** Makes the elements of a list from an entry. */
   private interface Shape {
     Stream<JsonObject> of(ServiceEntry entry);
   }
 
+  private static final Shape HEALTH = entry -> Stream.of(entry.toHealthJson());
+  private static final Shape CATALOG = entry -> Stream.of(entry.toCatalogJson());
+  private static final Shape CHECKS = entry -> entry.checksJson().stream();
+  private static final Shape NODE = entry -> Stream.of(entry.nodeJson());
+  private static final Shape NODE_CHECK = entry -> Stream.of(entry.nodeCheckJson());
+  private static final Shape SERVICE = entry -> Stream.of(entry.serviceJson());
+
   private final RegistryAccess registry;
-  private final BlockingQueries blocking;
-  private final Shared shared;
+  private final DialectLoop loop;
+  private final IndexedReads indexed;
+  private final Caches caches;
 
-  CatalogRoutes(RegistryAccess registry, BlockingQueries blocking, Shared shared) {
+  CatalogRoutes(RegistryAccess registry, DialectLoop loop, IndexedReads indexed, Caches caches) {
     this.registry = registry;
-    this.blocking = blocking;
-    this.shared = shared;
+    this.loop = loop;
+    this.indexed = indexed;
+    this.caches = caches;
   }
 
-  void addTo(ConsulApi router) {
-    Shape checks = entry -> entry.checks().stream();
-    router.add("GET", "health/service/", call -> ofService(call, it -> Stream.of(it.health())));
-    router.add("GET", "catalog/service/", call -> ofService(call, it -> Stream.of(it.flat())));
-    router.add("GET", "health/checks/", call -> ofService(call, checks));
-    router.add("GET", "health/state/", this::inState);
-    router.add("GET", "health/node/", this::checksOfNode);
-    router.add("GET", "catalog/services", this::services);
-    router.add("GET", "catalog/nodes", this::nodes);
-    router.add("GET", "catalog/node/", call -> node(call, false));
-    router.add("GET", "catalog/node-services/", call -> node(call, true));
+  void addTo(ConsulApi api) {
+    api.add("GET", "health/service/", call -> oneService(call, HEALTH));
+    api.add("GET", "catalog/service/", call -> oneService(call, CATALOG));
+    api.add("GET", "health/checks/", call -> oneService(call, CHECKS));
+    api.add("GET", "health/state/", this::checksInState);
+    api.add("GET", "catalog/services", this::serviceNames);
+    api.add("GET", "catalog/nodes", this::nodes);
+    api.add("GET", "catalog/node/", call -> servicesOfNode(call, CatalogRoutes::mapById));
+    api.add("GET", "catalog/node-services/", call -> servicesOfNode(call, JsonArray::new));
+    api.add("GET", "health/node/", this::checksOfNode);
   }
 
-  /** Reads in the mode of consistency that a request asks for. */
-  static Future<Reading> read(RegistryAccess registry, Call call) {
-    CallContext context = call.context();
-    if (call.has("consistent") || call.has("stale") || registry.leaderId() == 0) {
-      return registry.read(context, call.has("consistent"));
-    }
-    long deadlineNs = context.loop().nowNs() + LEADER_WAIT_NS;
-    return registry
-        .read(new CallContext(context.loop(), deadlineNs, context.credentials(), false), true)
-        .recover(cause -> registry.read(context, false));
-  }
+  // Services.
 
-  private Future<HttpReply> serve(Call call, Function<Reading, Future<Answer>> query) {
-    return read(registry, call)
-        .compose(
-            reading -> {
-              // The view of the first reading must not stay on the heap while the request waits.
-              CatalogueService.Reader reader = reading.reader();
-              BlockingQueries.Source source =
-                  BlockingQueries.Source.ofCatalogue(
-                      reading.user(), () -> query.apply(registry.again(reader).whole()));
-              return query.apply(reading).compose(first -> blocking.reply(call, first, source));
-            });
-  }
-
-  /** Serves a query that any change of the catalogue may alter. */
-  private Future<HttpReply> serveWhole(Call call, Function<Reading, HttpReply> query) {
+  private Future<HttpReply> oneService(Call call, Shape ofRoute) {
+    String name = RegistryAccess.segment(call.requiredRest("service name"));
+    Shape shape = selected(call, ofRoute);
+    Namespace namespace = call.namespace();
+    Part key = new Part(call.selector(), name);
     return serve(
         call,
         reading -> {
+          List<Service> services = caches.names.named(reading.view(), namespace, name);
           long revision = reading.view().revision();
-          return registry.offLoop(() -> new Answer(query.apply(reading), revision, revision));
+          if (services.isEmpty()) {
+            // All that is known of such a service is that it has no instance now.
+            return Future.succeededFuture(
+                new Answer(JsonParts.array(List.of()), revision, revision));
+          }
+          long index =
+              Math.max(
+                  services.stream().mapToLong(Service::revision).max().orElseThrow(),
+                  caches.names.lastDeparture(reading.view(), namespace, name));
+          Supplier<byte[]> encode = () -> encode(entries(reading, services, call), shape);
+          return caches
+              .parts
+              .get(loop, key, reading.versionOf(services), encode)
+              .map(part -> new Answer(JsonParts.array(List.of(part)), index, revision));
         });
   }
 
-  /** Returns the entries of the services of one name, by node and id. */
-  static List<ServiceEntry> entries(Reading reading, List<Service> services, ConsulSettings site) {
-    List<Named> all = reading.instances(services);
-    boolean mixed =
-        all.stream().anyMatch(it -> !it.instance().origin().via().equals(ConsulFlags.NAME));
-    return all.stream()
-        .map(named -> ServiceEntry.of(named, site.datacenter(), mixed))
-        .sorted(Comparator.comparing(ServiceEntry::nodeName).thenComparing(ServiceEntry::id))
+  private Future<HttpReply> checksInState(Call call) {
+    String state = call.requiredRest("check state");
+    if (!STATES.contains(state)) {
+      throw Exchange.invalid("the state must be any, passing, warning or critical");
+    }
+    Shape checks = selected(call, CHECKS);
+    Predicate<JsonObject> inState =
+        check -> state.equals(ANY_STATE) || state.equals(check.getString("Status"));
+    Shape shape = entry -> checks.of(entry).filter(inState);
+    return serveFromParts(call, JsonParts::array, (name, entries) -> encode(entries, shape));
+  }
+
+  private Future<HttpReply> serviceNames(Call call) {
+    Shape shape = selected(call, CATALOG);
+    return serveFromParts(
+        call, JsonParts::object, (name, entries) -> encodeNameAndTags(name, entries, shape));
+  }
+
+  /** Returns a field with the tags of all selected instances; nothing if none is selected. */
+  private static byte[] encodeNameAndTags(String name, List<ServiceEntry> entries, Shape shape) {
+    List<ServiceEntry> selected =
+        entries.stream().filter(entry -> shape.of(entry).findAny().isPresent()).toList();
+    if (selected.isEmpty()) {
+      return new byte[0];
+    }
+    List<String> tags =
+        selected.stream()
+            .flatMap(entry -> entry.service().tags().stream())
+            .distinct()
+            .sorted()
+            .toList();
+    String decodedName = name.replace("%2F", "/").replace("%25", "%");
+    return (Json.encode(decodedName) + ":" + Json.encode(tags)).getBytes(UTF_8);
+  }
+
+  // Nodes, which exist only by their services.
+
+  private Future<HttpReply> nodes(Call call) {
+    Shape shape = selected(call, NODE);
+    return serveFromEntries(
+        call,
+        entries -> {
+          Map<String, JsonObject> nodes = new TreeMap<>();
+          entries
+              .flatMap(shape::of)
+              .forEach(node -> nodes.putIfAbsent(node.getString("Node"), node));
+          return HttpReply.json(200, new JsonArray(List.copyOf(nodes.values())));
+        });
+  }
+
+  /** An unknown node is 200 with {@code null}, as in Consul. */
+  private Future<HttpReply> servicesOfNode(Call call, Function<List<JsonObject>, Object> collect) {
+    Shape shape = selected(call, SERVICE);
+    return serveNode(
+        call,
+        entries -> {
+          if (entries.isEmpty()) {
+            return HttpReply.json(200, null);
+          }
+          Object services = collect.apply(entries.stream().flatMap(shape::of).toList());
+          return HttpReply.json(
+              200, JsonObject.of("Node", entries.get(0).nodeJson(), "Services", services));
+        });
+  }
+
+  private static JsonObject mapById(List<JsonObject> services) {
+    JsonObject byId = new JsonObject();
+    services.forEach(service -> byId.put(service.getString("ID"), service));
+    return byId;
+  }
+
+  private Future<HttpReply> checksOfNode(Call call) {
+    Shape ofNode = selected(call, NODE_CHECK);
+    Shape ofServices = selected(call, CHECKS);
+    return serveNode(
+        call,
+        entries -> {
+          byte[] nodeCheck = encode(entries.stream().limit(1).toList(), ofNode);
+          return JsonParts.array(List.of(nodeCheck, encode(entries, ofServices)));
+        });
+  }
+
+  private Future<HttpReply> serveNode(Call call, Function<List<ServiceEntry>, HttpReply> query) {
+    String node = call.requiredRest("node name");
+    return serveFromEntries(
+        call, entries -> query.apply(entries.filter(it -> it.node().name().equals(node)).toList()));
+  }
+
+  // What the routes share.
+
+  /** Encodes what one service adds to a reply. */
+  private interface PartEncoder {
+    byte[] encode(String serviceName, List<ServiceEntry> entries);
+  }
+
+  /** Serves a query over all services, of which only those that have changed are encoded again. */
+  private Future<HttpReply> serveFromParts(
+      Call call, Function<List<byte[]>, HttpReply> join, PartEncoder encoder) {
+    String selector = call.selector();
+    return serveAllServices(
+        call,
+        (reading, all) -> {
+          List<byte[]> parts = new ArrayList<>();
+          for (List<Service> services : all) {
+            String name = services.get(0).name();
+            Supplier<byte[]> encode = () -> encoder.encode(name, entries(reading, services, call));
+            parts.add(
+                caches.parts.get(new Part(selector, name), reading.versionOf(services), encode));
+          }
+          return join.apply(parts);
+        });
+  }
+
+  private Future<HttpReply> serveFromEntries(
+      Call call, Function<Stream<ServiceEntry>, HttpReply> query) {
+    return serveAllServices(
+        call,
+        (reading, all) ->
+            query.apply(all.stream().flatMap(one -> entries(reading, one, call).stream())));
+  }
+
+  /** Serves a query off the loop. Any change may alter it, so its index is the revision. */
+  private Future<HttpReply> serveAllServices(
+      Call call, BiFunction<Reading, Collection<List<Service>>, HttpReply> query) {
+    Namespace namespace = call.namespace();
+    return serve(
+        call,
+        reading ->
+            loop.offLoop(
+                () -> {
+                  Collection<List<Service>> all =
+                      caches.names.in(reading.view(), namespace).values();
+                  long revision = reading.view().revision();
+                  return new Answer(query.apply(reading, all), revision, revision);
+                }));
+  }
+
+  private Future<HttpReply> serve(Call call, Function<Reading, Future<Answer>> query) {
+    return read(call)
+        .map(Reading::whole)
+        .compose(
+            reading -> {
+              // The view of the first reading must not stay on the heap while the request waits.
+              Supplier<Reading> refresher = registry.refresher(reading);
+              String user = reading.permissions().toString();
+              BlockingQueries.Source source =
+                  indexed.ofCatalogue(() -> query.apply(refresher.get().whole()));
+              return query
+                  .apply(reading)
+                  .compose(first -> indexed.reply(call, user, first, source));
+            });
+  }
+
+  private Future<Reading> read(Call call) {
+    Requester requester = call.requester();
+    if (call.mode() == ReadMode.CONSISTENT) {
+      return registry.read(requester, Consistency.LINEARIZABLE);
+    }
+    if (call.mode() == ReadMode.STALE || registry.leaderId() == 0) {
+      return registry.read(requester, Consistency.LOCAL);
+    }
+    return registry
+        .read(requester.withTimeout(LEADER_WAIT_NS), Consistency.LINEARIZABLE)
+        .recover(cause -> registry.read(requester, Consistency.LOCAL));
+  }
+
+  /** Returns the entries of the services that have one name. */
+  private static List<ServiceEntry> entries(Reading reading, List<Service> services, Call call) {
+    List<Named> visible = reading.instances(services);
+    boolean mixed = visible.stream().anyMatch(named -> !ConsulDetails.isConsuls(named.instance()));
+    return visible.stream()
+        .map(named -> ServiceEntry.of(named, call.settings().datacenter(), mixed))
+        .sorted(BY_NODE_AND_ID)
         .toList();
   }
 
   /** Narrows a shape down by the parameters of a request. It refuses a bad one at once. */
   private static Shape selected(Call call, Shape shape) {
-    Predicate<JsonObject> filter =
-        Filter.parse(call.text("filter"), shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow());
-    boolean passing = call.isTrue("passing");
+    JsonObject sample = shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
+    Predicate<JsonObject> filter = Filter.parse(call.text("filter"), sample);
+    boolean onlyPassing = call.isTrue("passing");
     List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
-    boolean none = call.has("node-meta"); // no node has metadata
-    return entry ->
-        none
-                || (passing && !entry.status().equals(ServiceEntry.PASSING))
-                || !tags.stream().allMatch(entry::hasTag)
-            ? Stream.empty()
-            : shape.of(entry).filter(filter);
+    if (call.has("node-meta")) {
+      return entry -> Stream.empty(); // no node has metadata
+    }
+    return entry -> {
+      boolean healthy = !onlyPassing || entry.state() == State.PASSING;
+      boolean tagged = tags.stream().allMatch(entry::hasTag);
+      return healthy && tagged ? shape.of(entry).filter(filter) : Stream.empty();
+    };
   }
 
   private static byte[] encode(List<ServiceEntry> entries, Shape shape) {
@@ -144,162 +332,5 @@ final class CatalogRoutes {
         .map(JsonObject::encode)
         .collect(Collectors.joining(","))
         .getBytes(UTF_8);
-  }
-
-  private static HttpReply array(List<byte[]> parts) {
-    List<byte[]> body = new ArrayList<>(List.of(OPEN));
-    for (byte[] part : parts) {
-      if (part.length > 0) {
-        body.addAll(body.size() > 1 ? List.of(COMMA, part) : List.of(part));
-      }
-    }
-    body.add(CLOSE);
-    return HttpReply.of(200, HttpReply.JSON, body);
-  }
-
-  private Future<HttpReply> ofService(Call call, Shape whole) {
-    String name = RegistryAccess.segment(call.required("service name"));
-    Shape shape = selected(call, whole);
-    Namespace namespace = call.namespace();
-    String key = call.selector();
-    return serve(
-        call,
-        reading -> {
-          List<Service> services = shared.names.named(reading.view(), namespace, name);
-          long revision = reading.view().revision();
-          // Of a service without instances, all that is known is that it has none now.
-          long index =
-              Math.max(
-                  services.stream().mapToLong(Service::revision).max().orElse(revision),
-                  shared.names.lastDeparture(reading.view(), namespace, name));
-          Future<byte[]> elements =
-              services.isEmpty()
-                  ? Future.succeededFuture(new byte[0])
-                  : shared.elements.get(
-                      registry,
-                      key,
-                      reading.version(services),
-                      () -> encode(entries(reading, services, call.site()), shape));
-          return elements.map(all -> new Answer(array(List.of(all)), index, revision));
-        });
-  }
-
-  private Collection<List<Service>> all(Reading reading, Call call) {
-    return shared.names.in(reading.view(), call.namespace()).values();
-  }
-
-  private Future<HttpReply> inState(Call call) {
-    String state = call.required("check state");
-    if (!STATES.contains(state)) {
-      throw Exchange.invalid("the state must be any, passing, warning or critical");
-    }
-    Shape checks = selected(call, entry -> entry.checks().stream());
-    Shape shape =
-        entry ->
-            checks
-                .of(entry)
-                .filter(it -> state.equals("any") || state.equals(it.getString("Status")));
-    String key = call.selector();
-    return serveWhole(
-        call,
-        reading ->
-            array(
-                all(reading, call).stream()
-                    .map(
-                        services ->
-                            shared.elements.get(
-                                key + services.get(0).name(),
-                                reading.version(services),
-                                () -> encode(entries(reading, services, call.site()), shape)))
-                    .toList()));
-  }
-
-  private Future<HttpReply> services(Call call) {
-    Shape shape = selected(call, entry -> Stream.of(entry.flat()));
-    String key = call.selector();
-    return serveWhole(
-        call,
-        reading -> {
-          JsonObject names = new JsonObject();
-          for (List<Service> services : all(reading, call)) {
-            String name = services.get(0).name();
-            shared
-                .tags
-                .get(
-                    key + name,
-                    reading.version(services),
-                    () -> tagsOf(entries(reading, services, call.site()), shape))
-                .ifPresent(tags -> names.put(name.replace("%2F", "/").replace("%25", "%"), tags));
-          }
-          return HttpReply.json(200, names);
-        });
-  }
-
-  /** Returns nothing if no instance is selected. */
-  private static Optional<JsonArray> tagsOf(List<ServiceEntry> entries, Shape flat) {
-    List<JsonObject> selected = entries.stream().flatMap(flat::of).toList();
-    List<String> tags =
-        selected.stream()
-            .flatMap(element -> element.getJsonArray("ServiceTags").stream())
-            .map(String::valueOf)
-            .distinct()
-            .sorted()
-            .toList();
-    return selected.isEmpty() ? Optional.empty() : Optional.of(new JsonArray(tags));
-  }
-
-  private Stream<ServiceEntry> allEntries(Reading reading, Call call) {
-    return all(reading, call).stream().flatMap(it -> entries(reading, it, call.site()).stream());
-  }
-
-  private Future<HttpReply> nodes(Call call) {
-    Shape shape = selected(call, entry -> Stream.of(entry.node()));
-    return serveWhole(
-        call,
-        reading -> {
-          Map<String, JsonObject> nodes = new TreeMap<>();
-          allEntries(reading, call)
-              .flatMap(shape::of)
-              .forEach(node -> nodes.putIfAbsent(node.getString("Node"), node));
-          return HttpReply.json(200, new JsonArray(List.copyOf(nodes.values())));
-        });
-  }
-
-  private Future<HttpReply> serveNode(Call call, Function<List<ServiceEntry>, HttpReply> query) {
-    String node = call.required("node name");
-    return serveWhole(
-        call,
-        reading ->
-            query.apply(
-                allEntries(reading, call).filter(entry -> entry.nodeName().equals(node)).toList()));
-  }
-
-  private Future<HttpReply> node(Call call, boolean asList) {
-    Shape shape = selected(call, entry -> Stream.of(entry.service()));
-    return serveNode(
-        call,
-        entries -> {
-          if (entries.isEmpty()) {
-            return HttpReply.json(200, null);
-          }
-          List<JsonObject> list = entries.stream().flatMap(shape::of).toList();
-          JsonObject byId = new JsonObject();
-          list.forEach(service -> byId.put(service.getString("ID"), service));
-          Object services = asList ? new JsonArray(list) : byId;
-          return HttpReply.json(
-              200, JsonObject.of("Node", entries.get(0).node(), "Services", services));
-        });
-  }
-
-  private Future<HttpReply> checksOfNode(Call call) {
-    Shape ofNode = selected(call, entry -> Stream.of(entry.nodeCheck()));
-    Shape ofServices = selected(call, entry -> entry.checks().stream());
-    return serveNode(
-        call,
-        entries ->
-            array(
-                List.of(
-                    encode(entries.stream().limit(1).toList(), ofNode),
-                    encode(entries, ofServices))));
   }
 }

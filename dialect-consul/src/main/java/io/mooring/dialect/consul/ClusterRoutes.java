@@ -2,8 +2,8 @@ package io.mooring.dialect.consul;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.catalogue.Endpoint;
-import io.mooring.dialect.HttpReply;
 import io.mooring.dialect.RegistryAccess;
+import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -14,98 +14,94 @@ final class ClusterRoutes {
   /** The release of Consul that the API was compared with. */
   private static final String VERSION = "1.7.3";
 
+  private static final String LOOPBACK = "127.0.0.1";
+  private static final int STATUS_ALIVE = 1;
+
   private final RegistryAccess registry;
 
   ClusterRoutes(RegistryAccess registry) {
     this.registry = registry;
   }
 
-  void addTo(ConsulApi router) {
-    router.add("GET", "status/leader", call -> json(leader()));
-    router.add(
+  void addTo(ConsulApi api) {
+    api.add("GET", "status/leader", call -> forAnyone(leader()));
+    api.add("GET", "status/peers", call -> forAnyone(peers()));
+    api.add(
         "GET",
-        "status/peers",
-        call ->
-            json(
-                new JsonArray(registry.members().stream().map(it -> peer(it).address()).toList())));
-    router.add("GET", "catalog/datacenters", call -> json(JsonArray.of(call.site().datacenter())));
-    router.add("GET", "agent/self", call -> forUser(call, self(call)));
-    router.add("GET", "agent/members", call -> forUser(call, members(call.site())));
+        "catalog/datacenters",
+        call -> forAnyone(JsonArray.of(call.settings().datacenter())));
+    api.add("GET", "agent/self", call -> forUser(call, self(call)));
+    api.add("GET", "agent/members", call -> forUser(call, members(call.settings())));
   }
 
-  private static Future<HttpReply> json(Object value) {
-    return Future.succeededFuture(HttpReply.json(200, value));
+  private static Future<HttpReply> forAnyone(Object json) {
+    return Future.succeededFuture(HttpReply.json(200, json));
   }
 
-  private Future<HttpReply> forUser(Call call, Object value) {
-    return registry.store().user(call.context()).compose(user -> json(value));
+  private Future<HttpReply> forUser(Call call, Object json) {
+    return registry.store().user(call.requester()).compose(user -> forAnyone(json));
   }
 
-  private static Endpoint peer(Member member) {
-    Endpoint url = member.getPeerURLsCount() == 0 ? null : Endpoint.parse(member.getPeerURLs(0));
-    // The command "consul" shows only IP addresses.
-    return url == null || url.host().equals("localhost")
-        ? new Endpoint("", "127.0.0.1", url == null ? 0 : url.port())
-        : url;
-  }
-
+  /** Returns the leader's address; empty while there is none. */
   private String leader() {
     return registry.members().stream()
         .filter(member -> member.getID() == registry.leaderId())
-        .map(member -> peer(member).address())
+        .map(member -> peerOf(member).address())
         .findAny()
         .orElse("");
   }
 
-  private static JsonObject member(String name, String address, int port, ConsulSettings site) {
-    return JsonObject.of(
-        "Name",
-        name,
-        "Addr",
-        address,
-        "Port",
-        port,
-        "Status",
-        1,
-        "Tags",
-        JsonObject.of(
-            "role",
-            "consul",
-            "dc",
-            site.datacenter(),
-            "build",
-            VERSION,
-            "vsn",
-            "2",
-            "segment",
-            ""));
+  private JsonArray peers() {
+    return new JsonArray(registry.members().stream().map(it -> peerOf(it).address()).toList());
   }
 
-  private JsonArray members(ConsulSettings site) {
+  private static Endpoint peerOf(Member member) {
+    Endpoint url = member.getPeerURLsCount() == 0 ? null : Endpoint.parse(member.getPeerURLs(0));
+    if (url == null) {
+      return new Endpoint("", LOOPBACK, 0);
+    }
+    // The command "consul" shows only IP addresses.
+    return url.host().equals("localhost") ? new Endpoint("", LOOPBACK, url.port()) : url;
+  }
+
+  private JsonArray members(ConsulSettings settings) {
     return new JsonArray(
         registry.members().stream()
-            .map(it -> member(it.getName(), peer(it).host(), peer(it).port(), site))
+            .map(member -> memberJson(member.getName(), peerOf(member), settings))
             .toList());
   }
 
+  private static JsonObject memberJson(String name, Endpoint address, ConsulSettings settings) {
+    JsonObject tags =
+        new JsonObject()
+            .put("role", "consul")
+            .put("dc", settings.datacenter())
+            .put("build", VERSION)
+            .put("vsn", "2")
+            .put("segment", "");
+    return new JsonObject()
+        .put("Name", name)
+        .put("Addr", address.host())
+        .put("Port", address.port())
+        .put("Status", STATUS_ALIVE)
+        .put("Tags", tags);
+  }
+
+  /** The agent is the caller's node. Go's client needs an object in each field of the result. */
   private static JsonObject self(Call call) {
-    ConsulSettings site = call.site();
-    String address = call.exchange().caller();
+    ConsulSettings settings = call.settings();
+    ServiceEntry.Node node =
+        new ServiceEntry.Node(call.node(), call.exchange().caller(), settings.datacenter());
     JsonObject config =
         new JsonObject()
-            .put("Datacenter", site.datacenter())
-            .put("NodeName", call.node())
-            .put(
-                "NodeID",
-                ServiceEntry.node(call.node(), address, site.datacenter(), 0).getString("ID"))
+            .put("Datacenter", node.datacenter())
+            .put("NodeName", node.name())
+            .put("NodeID", node.id())
             .put("Server", true)
             .put("Version", VERSION);
-    return JsonObject.of(
-        "Config",
-        config,
-        "Member",
-        member(call.node(), address, 0, site),
-        "Meta",
-        new JsonObject());
+    return new JsonObject()
+        .put("Config", config)
+        .put("Member", memberJson(node.name(), new Endpoint("", node.address(), 0), settings))
+        .put("Meta", new JsonObject());
   }
 }

@@ -4,73 +4,114 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
-import io.mooring.dialect.Dialect;
-import io.mooring.dialect.Exchange;
-import io.mooring.dialect.HttpReply;
+import io.mooring.catalogue.control.Ownership;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.service.call.PasswordLogins;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.Login;
+import io.mooring.registry.web.RouteTable;
+import io.mooring.registry.web.WebApi;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the route of a request on one client loop, and puts errors into Consul's words. */
-final class ConsulApi implements Dialect.Handler {
+/** Consul's routes on one client loop, with its tokens and its wording of errors. */
+final class ConsulApi implements WebApi {
 
-  private static final String ROOT = "/v1/";
-  private static final int MAX_ROUTE_CHARS = 64;
-  private static final String BEARER = "Bearer ";
+  /** Consul gives up on a missing leader after this time. */
   static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
 
-  interface Route {
+  private static final String ROOT = "/v1/";
+  private static final String BEARER = "Bearer ";
+
+  /** Serves the requests of a route. It may throw an {@code EtcdException}. */
+  interface Handler {
     Future<HttpReply> serve(Call call);
   }
 
   private final RegistryAccess registry;
-  private final ConsulSettings site;
-  private final BlockingQueries blocking;
+  private final ConsulSettings settings;
+  private final RouteTable routes = new RouteTable();
+  private final Map<String, Set<String>> methodsByPattern = new HashMap<>();
 
-  /** By path and method. A path that ends with a slash takes any rest. */
-  private final Map<String, Map<String, Route>> routes = new HashMap<>();
-
-  private boolean closed;
-
-  ConsulApi(RegistryAccess registry, ConsulSettings site, BlockingQueries blocking) {
+  ConsulApi(RegistryAccess registry, ConsulSettings settings) {
     this.registry = registry;
-    this.site = site;
-    this.blocking = blocking;
+    this.settings = settings;
   }
 
-  BlockingQueries blocking() {
-    return blocking;
+  /**
+   * Adds a route.
+   *
+   * @param path below {@code /v1/}. One that ends with a slash takes any {@link Call#rest}
+   */
+  RouteTable.Route add(String method, String path, Handler handler) {
+    boolean takesRest = path.endsWith("/");
+    String pattern = ROOT + path + (takesRest ? "{rest...}" : "");
+    methodsByPattern.computeIfAbsent(pattern, this::claim).add(method);
+    return routes.add(
+        method,
+        pattern,
+        exchange -> {
+          Call call = new Call(exchange, settings, takesRest ? exchange.path("rest") : "");
+          call.checkCommonParameters();
+          return handler.serve(call);
+        });
   }
 
-  void add(String method, String path, Route route) {
-    routes.computeIfAbsent(ROOT + path, any -> new TreeMap<>()).put(method, route);
+  /**
+   * Refuses the methods that a pattern does not get. As in Consul, the longest path decides first:
+   * {@code GET agent/service/register} is no read of a service with that id.
+   */
+  private Set<String> claim(String pattern) {
+    Set<String> methods = new TreeSet<>();
+    routes.add(
+        RouteTable.ANY_METHOD,
+        pattern,
+        exchange ->
+            Future.succeededFuture(
+                HttpReply.text(405, "method " + exchange.method() + " not allowed")
+                    .with("Allow", String.join(",", methods))));
+    return methods;
   }
 
   @Override
-  public @Nullable String login(HttpServerRequest request) {
-    String token = request.getHeader("X-Consul-Token");
-    String authorization = request.getHeader(HttpHeaders.AUTHORIZATION);
-    if (token == null || token.isEmpty()) {
-      token =
-          authorization != null && authorization.startsWith(BEARER)
-              ? authorization.substring(BEARER.length()).strip()
-              : PasswordLogins.ofBasic(authorization);
+  public RouteTable routes() {
+    return routes;
+  }
+
+  /** A token is {@code USER:PASSWORD}, since Consul's clients cannot renew one. */
+  @Override
+  public Login login(HttpServerRequest request) {
+    Login login = ofToken(request.getHeader("X-Consul-Token"));
+    if (login.isNone()) {
+      login = ofAuthorization(request.getHeader(HttpHeaders.AUTHORIZATION));
     }
-    if ((token == null || token.isEmpty()) && request.query() != null) {
+    if (login.isNone() && request.query() != null) {
       try {
-        token = request.getParam("token");
+        login = ofToken(request.getParam("token"));
       } catch (IllegalArgumentException e) {
         throw Exchange.invalid("the query has a malformed escape");
       }
     }
-    return token == null || token.isEmpty() ? null : token;
+    return login;
+  }
+
+  private static Login ofAuthorization(@Nullable String header) {
+    if (header != null && header.startsWith(BEARER)) {
+      return ofToken(header.substring(BEARER.length()).strip());
+    }
+    return Login.basic(header);
+  }
+
+  private static Login ofToken(@Nullable String token) {
+    return token == null || token.isEmpty() ? Login.NONE : Login.password(token);
   }
 
   @Override
@@ -79,38 +120,19 @@ final class ConsulApi implements Dialect.Handler {
   }
 
   @Override
-  public Future<HttpReply> serve(Exchange exchange) {
-    String path = exchange.rawPath();
-    int end = Math.min(path.length(), MAX_ROUTE_CHARS);
-    while (end > 0 && !routes.containsKey(path.substring(0, end))) {
-      end = path.lastIndexOf('/', end - 2) + 1;
+  public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
+    if (exchange.rawPath().startsWith(ROOT + "acl/")) {
+      return HttpReply.text(401, "ACL support disabled: a token is USER:PASSWORD of Mooring");
     }
-    Map<String, Route> methods = routes.get(path.substring(0, end));
-    if (methods == null) {
-      return Future.succeededFuture(
-          path.startsWith(ROOT + "acl/")
-              ? HttpReply.text(401, "ACL support disabled: a token is USER:PASSWORD of Mooring")
-              : HttpReply.text(404, "Mooring does not have this part of Consul's API"));
-    }
-    Route route = methods.get(exchange.method());
-    if (route == null) {
-      return Future.succeededFuture(
-          HttpReply.text(405, "method " + exchange.method() + " not allowed")
-              .with("Allow", String.join(",", methods.keySet())));
-    }
-    Call call =
-        new Call(exchange, site, Exchange.decode(path.substring(end)), exchange.parameters());
-    check(call);
-    return route.serve(call);
+    return HttpReply.text(404, "Mooring does not have this part of Consul's API");
   }
 
-  private void check(Call call) {
-    site.check(call.text("dc"), call.text("partition"), call.text("peer"));
-    if (call.has("stale") && call.has("consistent")) {
-      throw Exchange.invalid("Cannot specify ?stale with ?consistent, conflicting semantics.");
-    }
+  @Override
+  public WireError tooLarge(int maxBytes) {
+    return new TransportError(Code.OUT_OF_RANGE, "Value exceeds " + maxBytes + " byte limit");
   }
 
+  /** Clients match some of these texts, and repeat a request after 429 and 500. */
   @Override
   public HttpReply refusal(WireError error) {
     if (error == EtcdError.AUTH_FAILED) {
@@ -122,26 +144,21 @@ final class ConsulApi implements Dialect.Handler {
     if (error == EtcdError.TOO_MANY_REQUESTS) {
       return HttpReply.text(429, error.text());
     }
-    if (!(error instanceof TransportError)) {
-      return HttpReply.text(500, registry.leaderId() == 0 ? "No cluster leader" : error.text());
+    if (error.equals(Ownership.KEPT_BY_PROGRAM)) {
+      return HttpReply.text(409, error.text());
     }
-    int status =
-        switch (error.code()) {
-          case INVALID_ARGUMENT, FAILED_PRECONDITION -> 400;
-          case NOT_FOUND -> 404;
-          case OUT_OF_RANGE -> 413;
-          default -> 500;
-        };
-    return HttpReply.text(status, error.text());
+    if (error instanceof TransportError) {
+      return HttpReply.text(statusOf(error.code()), error.text());
+    }
+    return HttpReply.text(500, registry.leaderId() == 0 ? "No cluster leader" : error.text());
   }
 
-  boolean isClosed() {
-    return closed;
-  }
-
-  @Override
-  public void drain() {
-    closed = true;
-    blocking.close();
+  private static int statusOf(Code code) {
+    return switch (code) {
+      case INVALID_ARGUMENT, FAILED_PRECONDITION -> 400;
+      case NOT_FOUND -> 404;
+      case OUT_OF_RANGE -> 413;
+      default -> 500;
+    };
   }
 }

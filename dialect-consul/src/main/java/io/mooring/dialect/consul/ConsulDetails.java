@@ -1,116 +1,167 @@
 package io.mooring.dialect.consul;
 
 import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.RegistryAccess;
+import io.mooring.registry.json.Fields;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the value of a Consul instance keeps beside the common fields.
+ * What the value of a Consul instance has beside the common fields, so that Consul's readers get it
+ * back as it was registered. Immutable.
  *
- * @param address as it was registered; may be empty
- * @param weights {@code Passing} and {@code Warning}; empty if none were sent
- * @param added the keys of the metadata that were not sent
- * @param checks {@code Name} and {@code Notes} by the ids of checks
+ * @param name that of the service, which the catalogue has percent-encoded
+ * @param id unique on its node
+ * @param address may be empty; readers then take the node's
+ * @param weights null if none were sent
+ * @param addedMeta the keys of the metadata that were not sent, but added for other protocols
+ * @param labels by the ids of checks
  * @param maintenance the reason; empty unless the instance is in maintenance
  */
 record ConsulDetails(
-    String node,
-    String nodeAddress,
+    Node node,
     String name,
     String id,
     String address,
     List<String> tags,
-    JsonObject weights,
+    @Nullable Weights weights,
     boolean tagOverride,
-    List<String> added,
-    JsonObject checks,
+    List<String> addedMeta,
+    Map<String, CheckLabel> labels,
     String maintenance) {
 
-  /** Returns null for an instance of another protocol. */
-  static @Nullable ConsulDetails of(@Nullable Instance instance) {
-    return instance != null && instance.origin().via().equals(ConsulFlags.NAME)
-        ? parse(instance.origin().details())
-        : null;
+  /** The fields with these values are not stored. */
+  private static final Set<Object> ZERO_VALUES =
+      Set.of("", false, new JsonArray(), new JsonObject());
+
+  record Node(String name, String address) {}
+
+  /** The weights of an instance while its checks pass, and while one warns. */
+  record Weights(int passing, int warning) {
+
+    static final Weights DEFAULT = new Weights(1, 1);
+
+    JsonObject toJson() {
+      return JsonObject.of("Passing", passing, "Warning", warning);
+    }
   }
 
-  /** Returns null for an instance of another protocol. */
-  static @Nullable ConsulDetails of(@Nullable Draft draft) {
-    return draft != null && draft.via().equals(ConsulFlags.NAME) ? parse(draft.details()) : null;
+  /** What a check has only for people to read. Each part may be empty. */
+  record CheckLabel(String name, String notes) {
+
+    static final CheckLabel NONE = new CheckLabel("", "");
+
+    static CheckLabel of(Fields check) {
+      return new CheckLabel(check.text("Name"), check.text("Notes"));
+    }
+
+    private JsonObject toJson() {
+      return withoutZeros(new JsonObject().put("Name", name).put("Notes", notes));
+    }
   }
 
-  /** Any client with the permission may have written the value, so nothing in it is trusted. */
+  static boolean isConsuls(Instance instance) {
+    return instance.origin().via().equals(ConsulFlags.NAME);
+  }
+
+  /** Reads those of an instance that {@link #isConsuls is Consul's}. */
+  static ConsulDetails of(Instance instance) {
+    return parse(instance.origin().details());
+  }
+
+  /** Reads those of an instance that Consul's routes have registered. */
+  static ConsulDetails of(Draft own) {
+    return parse(own.details());
+  }
+
   private static ConsulDetails parse(JsonObject json) {
+    Fields fields = JsonFields.stored(json);
+    Fields checks = fields.object("checks");
+    Map<String, CheckLabel> labels = new HashMap<>();
+    checks.json().fieldNames().forEach(id -> labels.put(id, CheckLabel.of(checks.object(id))));
     return new ConsulDetails(
-        text(json, "node"),
-        text(json, "nodeAddress"),
-        text(json, "name"),
-        text(json, "id"),
-        text(json, "address"),
-        texts(json, "tags"),
-        object(json, "weights"),
-        Boolean.TRUE.equals(json.getValue("tagOverride")),
-        texts(json, "added"),
-        object(json, "checks"),
-        text(json, "maintenance"));
+        new Node(fields.text("node"), fields.text("nodeAddress")),
+        fields.text("name"),
+        fields.text("id"),
+        fields.text("address"),
+        fields.texts("tags"),
+        parseWeights(fields.object("weights")),
+        fields.isTrue("tagOverride"),
+        fields.texts("added"),
+        labels,
+        fields.text("maintenance"));
   }
 
-  static String text(JsonObject json, String name) {
-    return json.getValue(name) instanceof String text ? text : "";
-  }
-
-  static JsonObject object(JsonObject json, String name) {
-    return json.getValue(name) instanceof JsonObject object ? object : new JsonObject();
-  }
-
-  private static List<String> texts(JsonObject json, String name) {
-    return json.getValue(name) instanceof JsonArray all
-        ? all.stream().map(String::valueOf).toList()
-        : List.of();
+  private static @Nullable Weights parseWeights(Fields weights) {
+    if (!weights.has("Passing")) {
+      return null;
+    }
+    return new Weights((int) weights.number("Passing", 1), (int) weights.number("Warning", 1));
   }
 
   /** Returns the name in the catalogue, where an id must be unique among all nodes. */
   InstanceName nameIn(Namespace namespace) {
-    String suffix = node.equals(ConsulSettings.SHARED_NODE) ? "" : "@" + node;
+    boolean shared = node.name().equals(ConsulSettings.SHARED_NODE);
+    String uniqueId = shared ? id : id + "@" + node.name();
     return new InstanceName(
-        new ServiceName(namespace, RegistryAccess.segment(name)),
-        RegistryAccess.segment(id + suffix));
+        new ServiceName(namespace, RegistryAccess.segment(name)), RegistryAccess.segment(uniqueId));
   }
 
-  ConsulDetails inMaintenance(String reason) {
+  CheckLabel labelOf(String checkId) {
+    return labels.getOrDefault(checkId, CheckLabel.NONE);
+  }
+
+  /** Returns these details with further labels, which replace those with the same ids. */
+  ConsulDetails withLabels(Map<String, CheckLabel> more) {
+    Map<String, CheckLabel> all = new HashMap<>(labels);
+    all.putAll(more);
     return new ConsulDetails(
-        node, nodeAddress, name, id, address, tags, weights, tagOverride, added, checks, reason);
+        node, name, id, address, tags, weights, tagOverride, addedMeta, all, maintenance);
   }
 
-  /** Stores this in a draft, with the status that follows from it. */
-  Draft into(Draft draft) {
-    JsonObject names = new JsonObject();
-    draft.checks().forEach(check -> names.put(check.id(), object(checks, check.id())));
-    JsonObject json =
+  /** Returns these details with a reason for maintenance; an empty one ends it. */
+  ConsulDetails withMaintenance(String reason) {
+    return new ConsulDetails(
+        node, name, id, address, tags, weights, tagOverride, addedMeta, labels, reason);
+  }
+
+  /** Stores these in a draft that has its checks, and sets the status that follows from them. */
+  Draft writeTo(Draft draft) {
+    JsonObject checks = new JsonObject();
+    for (HealthCheck check : draft.checks()) {
+      checks.put(check.id(), labelOf(check.id()).toJson());
+    }
+    withoutZeros(
         draft
             .details()
             .clear()
-            .put("node", node)
-            .put("nodeAddress", nodeAddress)
+            .put("node", node.name())
+            .put("nodeAddress", node.address())
             .put("name", name)
             .put("id", id)
             .put("address", address)
             .put("tags", new JsonArray(tags))
-            .put("weights", weights)
+            .put("weights", weights == null ? new JsonObject() : weights.toJson())
             .put("tagOverride", tagOverride)
-            .put("added", new JsonArray(added))
-            .put("checks", names)
-            .put("maintenance", maintenance);
-    Set<Object> empty = Set.of("", false, new JsonArray(), new JsonObject());
-    json.getMap().values().removeIf(empty::contains);
+            .put("added", new JsonArray(addedMeta))
+            .put("checks", checks)
+            .put("maintenance", maintenance));
     return draft.status(maintenance.isEmpty() ? Status.UP : Status.DRAINED);
+  }
+
+  private static JsonObject withoutZeros(JsonObject json) {
+    json.getMap().values().removeIf(ZERO_VALUES::contains);
+    return json;
   }
 }

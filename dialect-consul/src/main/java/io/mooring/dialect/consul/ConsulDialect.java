@@ -1,22 +1,20 @@
 package io.mooring.dialect.consul;
 
-import io.mooring.catalogue.Namespace;
-import io.mooring.config.DialectSettings;
 import io.mooring.dialect.Dialect;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
-import io.vertx.core.Future;
+import io.mooring.registry.web.WebApi;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Serves Consul's clients. No member is an agent: all state is replicated, and all answer alike.
- */
+/** Serves Consul's clients: it puts the parts of the dialect together, once for each loop. */
 public final class ConsulDialect implements Dialect {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ConsulDialect.class);
-  private static final long MAINTENANCE_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long DUTY_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** What all loops of a member share. */
+  private record Shared(
+      ConsulSettings settings, CatalogRoutes.Caches caches, AtomicInteger waitingQueries) {}
 
   @Override
   public String name() {
@@ -24,46 +22,33 @@ public final class ConsulDialect implements Dialect {
   }
 
   @Override
-  public Server open(DialectSettings settings) {
-    ConsulSettings site =
-        new ConsulSettings(
-            Namespace.of(settings.namespace()),
-            settings.option(ConsulFlags.DATACENTER),
-            settings.option(ConsulFlags.NODES).equals("shared"));
-    CatalogRoutes.Shared lists = new CatalogRoutes.Shared();
-    AtomicInteger waiting = new AtomicInteger();
-    return (registry, first) -> {
-      ConsulApi router = new ConsulApi(registry, site, new BlockingQueries(registry, waiting));
-      Txns txns = new Txns(registry);
-      KvStore kv = new KvStore(txns);
-      Sessions sessions = new Sessions(registry, txns, kv);
-      AgentIndex index = new AgentIndex(registry);
-      new ClusterRoutes(registry).addTo(router);
-      new CatalogRoutes(registry, router.blocking(), lists).addTo(router);
-      new AgentReads(registry, index).addTo(router);
-      new AgentWrites(registry, index).addTo(router);
-      new KvRoutes(registry, router.blocking(), kv).addTo(router);
-      new SessionRoutes(registry, router.blocking(), sessions).addTo(router);
-      if (first) {
-        maintain(registry, router, sessions, new DirectWrites(registry, kv));
-      }
-      return router;
-    };
+  public ApiFactory open(Settings flags) {
+    Shared shared =
+        new Shared(
+            ConsulSettings.of(flags),
+            new CatalogRoutes.Caches(flags.budget()),
+            new AtomicInteger());
+    return (registry, loop) -> createApi(registry, loop, shared);
   }
 
-  /** Does each second what no request causes, while this member leads. */
-  private static void maintain(
-      RegistryAccess registry, ConsulApi router, Sessions sessions, DirectWrites writes) {
-    boolean leading = registry.isLeader() && !router.isClosed();
-    Future<?> done =
-        Future.join(writes.follow(leading), leading ? sessions.sweep() : Future.succeededFuture())
-            .onFailure(cause -> LOG.debug("sessions or marks are not up to date yet", cause));
-    if (!router.isClosed()) {
-      done.onComplete(
-          ended ->
-              registry
-                  .loop()
-                  .timer(MAINTENANCE_NS, () -> maintain(registry, router, sessions, writes)));
+  private static WebApi createApi(RegistryAccess registry, DialectLoop loop, Shared shared) {
+    IndexedReads indexed = new IndexedReads(registry, loop, shared.waitingQueries());
+    AgentIndex agents = new AgentIndex(registry, loop);
+    KvWriter kv = new KvWriter(registry.store().transactions());
+    Sessions sessions = new Sessions(registry, kv);
+
+    ConsulApi api = new ConsulApi(registry, shared.settings());
+    new ClusterRoutes(registry).addTo(api);
+    new CatalogRoutes(registry, loop, indexed, shared.caches()).addTo(api);
+    new AgentReads(registry, loop, agents).addTo(api);
+    new AgentWrites(registry, agents).addTo(api);
+    new KvRoutes(registry.store(), loop, indexed, kv).addTo(api);
+    new SessionRoutes(registry.store(), indexed, sessions).addTo(api);
+
+    if (loop.isFirst()) {
+      loop.whileLeading(DUTY_PERIOD_NS, new SessionSweeper(loop, registry.store(), sessions));
+      loop.whileLeading(DUTY_PERIOD_NS, new DirectWrites(loop, registry));
     }
+    return api;
   }
 }

@@ -1,11 +1,10 @@
 package io.mooring.dialect.consul;
 
-import io.mooring.config.DialectFlags;
-import io.mooring.config.Flag;
+import io.mooring.dialect.Flags;
 import java.util.List;
 
 /** The flags of Consul's API. */
-public final class ConsulFlags implements DialectFlags {
+public final class ConsulFlags extends Flags {
 
   static final String NAME = "consul";
   static final String DATACENTER = "datacenter";
@@ -19,16 +18,14 @@ public final class ConsulFlags implements DialectFlags {
   @Override
   public List<Option> options() {
     return List.of(
-        new Option(
+        text(
             DATACENTER,
-            Flag.Kind.TEXT,
             "dc1",
             "the name of the only datacenter",
             "[a-z0-9_-]{1,63}",
             "must be small letters, digits, hyphens and underscores"),
-        new Option(
+        text(
             NODES,
-            Flag.Kind.TEXT,
             "caller",
             "caller: each client address has ids of its own; shared: all have the same",
             "caller|shared",

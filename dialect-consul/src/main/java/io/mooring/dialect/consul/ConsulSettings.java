@@ -2,7 +2,8 @@ package io.mooring.dialect.consul;
 
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.Namespace;
-import io.mooring.dialect.Exchange;
+import io.mooring.dialect.Dialect;
+import io.mooring.registry.web.Exchange;
 import java.util.Set;
 
 /**
@@ -13,10 +14,18 @@ import java.util.Set;
  */
 record ConsulSettings(Namespace namespace, String datacenter, boolean sharedNode) {
 
+  /** The name of the node that all callers share. */
   static final String SHARED_NODE = "mooring";
 
-  /** Throws unless a request means this site. Each name may be empty. */
-  void check(String wantedDatacenter, String partition, String peer) {
+  static ConsulSettings of(Dialect.Settings flags) {
+    return new ConsulSettings(
+        flags.namespace(),
+        flags.option(ConsulFlags.DATACENTER),
+        flags.option(ConsulFlags.NODES).equals("shared"));
+  }
+
+  /** Throws unless a request means this cluster. Each name may be empty. */
+  void requireLocal(String wantedDatacenter, String partition, String peer) {
     if (!wantedDatacenter.isEmpty() && !wantedDatacenter.equals(datacenter)) {
       throw Exchange.error(Code.INTERNAL, "No path to datacenter: there is only " + datacenter);
     }

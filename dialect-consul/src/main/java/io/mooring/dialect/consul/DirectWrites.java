@@ -1,101 +1,135 @@
 package io.mooring.dialect.consul;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.mvccpb.Event;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.KeyWatch;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.service.call.CallContext;
-import io.mooring.service.local.LocalClient;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the indexes of {@link KvStore} for writes through etcd's API, such as those of the
- * console. The leader watches the values, and adds the marks that Consul's routes would have
- * written. Confined to its loop.
+ * Raises the indexes of the KV for writes through etcd's API, such as those of the console. It
+ * watches all values, and adds the {@link IndexMarks} that Consul's routes would have written.
+ * Confined to its loop.
  */
-final class DirectWrites implements LocalClient.WatchListener {
+final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
 
-  private static final String DEFAULT_ROOT = KvStore.rootOf(Namespace.DEFAULT);
-  private static final Pattern VALUE =
-      Pattern.compile("(" + Namespace.DIRECTORY + "[^/]+)?" + DEFAULT_ROOT);
   private static final int MAX_PENDING = 1_000;
 
   /** A new leader looks at most so many revisions back for writes without a mark. */
   private static final int MAX_REPLAYED = 10_000;
 
+  private static final String REVISION = "revision";
+
+  /** The puts, or else the deletes, of one revision in one directory. */
   private record Write(long revision, String directory, boolean deleted) {}
 
+  private final DialectLoop loop;
   private final RegistryAccess registry;
-  private final KvStore kv;
+  private final StoreAccess store;
+  private final Transactions transactions;
+
+  /** Writes through any API, oldest first, that are not known to have their marks. */
   private final Set<Write> pending = new LinkedHashSet<>();
-  private final List<LocalClient.Watch> watches = new ArrayList<>();
+
+  private final List<KeyWatch> watches = new ArrayList<>();
+  private boolean onDuty;
   private boolean marking;
 
-  DirectWrites(RegistryAccess registry, KvStore kv) {
+  DirectWrites(DialectLoop loop, RegistryAccess registry) {
+    this.loop = loop;
     this.registry = registry;
-    this.kv = kv;
+    this.store = registry.store();
+    this.transactions = store.transactions();
   }
 
-  /** Watches, or ceases to, and repeats a mark that has failed. One call at a time. */
-  Future<?> follow(boolean leading) {
-    if (!leading) {
-      close();
-      pending.clear();
-    } else if (watches.isEmpty()) {
-      CallContext root = registry.registrar().asRoot();
-      long oldest = Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED);
-      return kv.lastDirectWrite(root)
-          .map(marked -> 1 + Math.max(marked, oldest))
-          .compose(
-              from ->
-                  watch(root, DEFAULT_ROOT, from)
-                      .compose(one -> watch(root, Namespace.DIRECTORY, from)))
-          .onFailure(cause -> close());
+  @Override
+  public void start() {
+    onDuty = true;
+  }
+
+  /** Opens the watches if they have ended, and repeats a mark that has failed. */
+  @Override
+  public Future<?> tick() {
+    if (!watches.isEmpty()) {
+      markNext();
+      return Future.succeededFuture();
     }
-    markNext();
-    return Future.succeededFuture();
+    long oldest = Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED);
+    return lastMarkedRevision()
+        .compose(marked -> watchValues(Math.max(marked, oldest) + 1))
+        .andThen(
+            opened -> {
+              if (opened.failed() || !onDuty) {
+                closeWatches();
+              }
+            });
   }
 
-  private Future<?> watch(CallContext root, String prefix, long from) {
-    return registry.store().watch(root, Txns.range(prefix, true), from, this).map(watches::add);
+  @Override
+  public void stop() {
+    onDuty = false;
+    closeWatches();
+    pending.clear();
   }
 
-  private void close() {
-    watches.forEach(LocalClient.Watch::close);
+  private Future<Long> lastMarkedRevision() {
+    Read last = Read.key(OwnKeys.LAST_DIRECT_WRITE);
+    return transactions
+        .read(store.root(), Consistency.LOCAL, last)
+        .map(found -> JsonFields.stored(found.one(last).json()).number(REVISION, 0));
+  }
+
+  private Future<?> watchValues(long fromRevision) {
+    return watch(OwnKeys.valuesOf(Namespace.DEFAULT), fromRevision)
+        .compose(opened -> watch(Namespace.DIRECTORY, fromRevision));
+  }
+
+  private Future<?> watch(String prefix, long fromRevision) {
+    return store.watch(store.root(), Keys.prefix(prefix), fromRevision, this).map(watches::add);
+  }
+
+  private void closeWatches() {
+    watches.forEach(KeyWatch::close);
     watches.clear();
   }
 
   @Override
-  public boolean full() {
+  public boolean isFull() {
     return pending.size() >= MAX_PENDING;
   }
 
   @Override
-  public void onEvents(long revision, List<Event> events) {
-    for (Event event : events) {
-      ByteString key = event.getKv().getKey();
-      if (key.isValidUtf8() && VALUE.matcher(key.toStringUtf8()).lookingAt()) {
-        boolean deleted = event.getType() == Event.EventType.DELETE;
-        pending.add(
-            new Write(
-                event.getKv().getModRevision(), KvStore.directoryOf(key.toStringUtf8()), deleted));
+  public void onChanges(long revision, List<KeyWatch.Change> changes) {
+    for (KeyWatch.Change change : changes) {
+      if (OwnKeys.isValue(change.key())) {
+        String directory = OwnKeys.directoryOf(change.key());
+        pending.add(new Write(change.revision(), directory, change.deleted()));
       }
     }
-    registry.loop().execute(this::markNext);
+    loop.execute(this::markNext);
   }
 
   @Override
-  public void onEnd(String refusal) {
-    registry.loop().execute(this::close);
+  public void onEnd() {
+    loop.execute(this::closeWatches);
   }
 
   private void markNext() {
@@ -104,18 +138,50 @@ final class DirectWrites implements LocalClient.WatchListener {
     }
     marking = true;
     Write write = pending.iterator().next();
-    kv.markDirectWrite(
-            registry.registrar().asRoot(), write.revision, write.directory, write.deleted)
+    hasMarks(write)
+        .compose(marked -> marked ? Future.succeededFuture() : mark(write))
         .andThen(ended -> marking = false)
         .onFailure(cause -> LOG.debug("a write of the KV has no mark yet", cause))
-        .onSuccess(
-            marked -> {
-              boolean wasFull = full();
-              pending.remove(write);
-              if (wasFull && !full()) {
-                List.copyOf(watches).forEach(LocalClient.Watch::drained);
-              }
-              registry.loop().execute(this::markNext);
-            });
+        .onSuccess(marked -> onMarked(write));
+  }
+
+  private void onMarked(Write write) {
+    boolean wasFull = isFull();
+    pending.remove(write);
+    if (wasFull && !isFull()) {
+      List.copyOf(watches).forEach(KeyWatch::resume);
+    }
+    loop.execute(this::markNext);
+  }
+
+  /** Consul's routes write the marks in the same revision. After a compaction that is unknown. */
+  private Future<Boolean> hasMarks(Write write) {
+    Read lastWrite = Read.key(OwnKeys.LAST_WRITE).atRevision(write.revision());
+    return transactions
+        .read(store.root(), Consistency.LOCAL, lastWrite)
+        .map(found -> found.one(lastWrite).modRevision() == write.revision())
+        .recover(
+            cause ->
+                isCompacted(cause) ? Future.succeededFuture(false) : Future.failedFuture(cause));
+  }
+
+  private static boolean isCompacted(Throwable cause) {
+    return cause instanceof EtcdException refusal && refusal.error() == EtcdError.COMPACTED;
+  }
+
+  private Future<?> mark(Write write) {
+    Transaction marks =
+        new Transaction()
+            .touch(OwnKeys.LAST_WRITE)
+            .put(OwnKeys.LAST_DIRECT_WRITE, JsonObject.of(REVISION, write.revision()).encode());
+    // A store that has been emptied meanwhile stays empty.
+    Transaction unlessEmptied = new Transaction();
+    if (write.deleted()) {
+      marks.nested(IndexMarks.forPastDeleteIn(write.directory()));
+      unlessEmptied.ifAbsent(Keys.key(OwnKeys.LAST_WRITE));
+    } else {
+      unlessEmptied.ifAbsent(Keys.prefix(write.directory()));
+    }
+    return transactions.commit(store.root(), unlessEmptied.otherwise(marks));
   }
 }

@@ -2,7 +2,7 @@ package io.mooring.dialect.consul;
 
 import com.google.re2j.PatternSyntaxException;
 import io.mooring.api.error.EtcdException;
-import io.mooring.dialect.Exchange;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -87,9 +87,11 @@ final class Filter {
   }
 
   private boolean accept(String token) {
-    boolean found = next < tokens.size() && tokens.get(next).equals(token);
-    next += found ? 1 : 0;
-    return found;
+    if (next == tokens.size() || !tokens.get(next).equals(token)) {
+      return false;
+    }
+    next++;
+    return true;
   }
 
   private void expect(String token) {
@@ -130,20 +132,33 @@ final class Filter {
     if (accept("is")) {
       boolean negated = accept("not");
       expect("empty");
-      return any(left, negated, Filter::isEmpty);
+      return selecting(left, negatedIf(negated, Filter::isEmpty));
     }
     boolean negated = accept("not");
     String operator = take();
     List<String> right = path();
-    String value = String.join(".", operator.equals("in") ? left : right);
-    return switch (negated ? "not " + operator : operator) {
-      case "==", "!=" -> any(left, operator.equals("!="), found -> isEqual(found, value));
-      case "in", "not in" -> any(right, negated, found -> contains(found, value));
-      case "contains", "not contains" -> any(left, negated, found -> contains(found, value));
-      case "matches", "not matches" -> {
+    if (operator.equals("in")) {
+      String element = String.join(".", left);
+      return selecting(right, negatedIf(negated, found -> contains(found, element)));
+    }
+    if (negated && (operator.equals("==") || operator.equals("!="))) {
+      throw refuse("unknown operator " + operator);
+    }
+    return selecting(left, negatedIf(negated, comparison(operator, String.join(".", right))));
+  }
+
+  private static Predicate<Object> negatedIf(boolean negated, Predicate<Object> test) {
+    return negated ? test.negate() : test;
+  }
+
+  private static Predicate<Object> comparison(String operator, String value) {
+    return switch (operator) {
+      case "==" -> found -> isEqual(found, value);
+      case "!=" -> found -> !isEqual(found, value);
+      case "contains" -> found -> contains(found, value);
+      case "matches" -> {
         com.google.re2j.Pattern pattern = compile(value);
-        yield any(
-            left, negated, found -> found instanceof String text && pattern.matcher(text).find());
+        yield found -> found instanceof String text && pattern.matcher(text).find();
       }
       default -> throw refuse("unknown operator " + operator);
     };
@@ -197,36 +212,42 @@ final class Filter {
     return token;
   }
 
-  private Predicate<JsonObject> any(
-      List<String> selector, boolean negated, Predicate<Object> test) {
-    Object shape = sample;
-    for (int i = 0; i < selector.size() && !(i > 0 && isLastKeyOfMap(selector, i)); i++) {
-      shape = shape instanceof JsonArray list && !list.isEmpty() ? list.getValue(0) : shape;
-      if (!(shape instanceof JsonObject object) || !object.containsKey(selector.get(i))) {
-        throw refuse("Selector \"" + String.join(".", selector) + "\" is not valid");
-      }
-      shape = object.getValue(selector.get(i));
+  /** Returns the test of elements that applies another to what a selector finds in them. */
+  private Predicate<JsonObject> selecting(List<String> selector, Predicate<Object> test) {
+    if (!isInSample(selector)) {
+      throw refuse("Selector \"" + String.join(".", selector) + "\" is not valid");
     }
-    Predicate<Object> wanted = negated ? test.negate() : test;
-    return json -> any(json, selector, wanted);
+    return json -> anyMatch(json, selector, test);
   }
 
-  private static boolean isLastKeyOfMap(List<String> selector, int at) {
-    return at == selector.size() - 1 && MAPS.contains(selector.get(at - 1));
+  private boolean isInSample(List<String> selector) {
+    int last = selector.size() - 1;
+    boolean endsInMap = last > 0 && MAPS.contains(selector.get(last - 1)); // which has any key
+    Object shape = sample;
+    for (String field : endsInMap ? selector.subList(0, last) : selector) {
+      if (shape instanceof JsonArray list && !list.isEmpty()) {
+        shape = list.getValue(0);
+      }
+      if (!(shape instanceof JsonObject object && object.containsKey(field))) {
+        return false;
+      }
+      shape = object.getValue(field);
+    }
+    return true;
   }
 
   /** A path through a list matches if any element does. A missing key is an empty list. */
-  private static boolean any(Object value, List<String> path, Predicate<Object> test) {
+  private static boolean anyMatch(Object value, List<String> path, Predicate<Object> test) {
     if (path.isEmpty()) {
       return test.test(value);
     }
     if (value instanceof JsonArray list) {
-      return list.stream().anyMatch(element -> any(element, path, test));
+      return list.stream().anyMatch(element -> anyMatch(element, path, test));
     }
-    Object below = value instanceof JsonObject object ? object.getValue(path.get(0)) : null;
-    return below == null
-        ? test.test(new JsonArray())
-        : any(below, path.subList(1, path.size()), test);
+    if (value instanceof JsonObject object && object.getValue(path.get(0)) != null) {
+      return anyMatch(object.getValue(path.get(0)), path.subList(1, path.size()), test);
+    }
+    return test.test(new JsonArray());
   }
 
   private static boolean isEqual(Object found, String value) {
@@ -238,9 +259,10 @@ final class Filter {
     if (found instanceof JsonArray list) {
       return list.contains(value);
     }
-    return found instanceof JsonObject map
-        ? map.containsKey(value)
-        : found.toString().contains(value);
+    if (found instanceof JsonObject map) {
+      return map.containsKey(value);
+    }
+    return found.toString().contains(value);
   }
 
   private static boolean isEmpty(Object found) {

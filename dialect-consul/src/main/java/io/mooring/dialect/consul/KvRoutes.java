@@ -2,112 +2,114 @@ package io.mooring.dialect.consul;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
-import io.mooring.dialect.Exchange;
-import io.mooring.dialect.HttpReply;
-import io.mooring.dialect.RegistryAccess;
-import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.service.call.CallContext;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.KvReader.Content;
+import io.mooring.dialect.consul.KvReader.Listing;
+import io.mooring.dialect.consul.KvReader.Pair;
+import io.mooring.dialect.consul.KvReader.Scope;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.math.BigInteger;
 import java.util.Base64;
 import java.util.List;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /** The routes below {@code kv}. A caller needs the permission for the keys of the values. */
 final class KvRoutes {
 
   private static final int MAX_VALUE_BYTES = 512 << 10;
 
-  private final RegistryAccess registry;
-  private final BlockingQueries blocking;
-  private final KvStore kv;
+  private final StoreAccess store;
+  private final DialectLoop loop;
+  private final IndexedReads indexed;
+  private final KvReader reader;
+  private final KvWriter writer;
 
-  KvRoutes(RegistryAccess registry, BlockingQueries blocking, KvStore kv) {
-    this.registry = registry;
-    this.blocking = blocking;
-    this.kv = kv;
+  KvRoutes(StoreAccess store, DialectLoop loop, IndexedReads indexed, KvWriter writer) {
+    this.store = store;
+    this.loop = loop;
+    this.indexed = indexed;
+    this.reader = new KvReader(store.transactions());
+    this.writer = writer;
   }
 
-  void addTo(ConsulApi router) {
-    router.add("GET", "kv/", this::get);
-    router.add("PUT", "kv/", this::put);
-    router.add("DELETE", "kv/", this::delete);
+  void addTo(ConsulApi api) {
+    api.add("GET", "kv/", this::get);
+    api.add("PUT", "kv/", this::put).body(MAX_VALUE_BYTES);
+    api.add("DELETE", "kv/", this::delete);
   }
 
-  /** Consul redirects a key with a leading slash to the same without it. */
-  private static String keyOf(Call call, boolean prefix) {
-    String name = call.rest().replaceFirst("^/+", "");
-    if (name.isEmpty() && !prefix) {
+  /** Consul redirects a key with leading slashes to the same without them. */
+  private static Scope prefixOf(Call call) {
+    return new Scope(
+        OwnKeys.valuesOf(call.namespace()) + call.rest().replaceFirst("^/+", ""), true);
+  }
+
+  private static Scope keyOf(Call call) {
+    String key = prefixOf(call).key();
+    if (key.equals(OwnKeys.valuesOf(call.namespace()))) {
       throw Exchange.invalid("Missing key name");
     }
-    return KvStore.rootOf(call.namespace()) + name;
+    return new Scope(key, false);
   }
+
+  // Reads.
 
   private Future<HttpReply> get(Call call) {
-    boolean prefix = call.has("recurse") || call.has("keys");
-    String key = keyOf(call, prefix);
-    return registry
-        .store()
-        .user(call.context())
+    Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
+    return store
+        .user(call.requester())
         .compose(
             user ->
-                read(call.context(), call, key, prefix)
+                read(call.requester(), call, scope)
                     .compose(
-                        first -> {
-                          // Spring waits for its prefixes in turn, so any write must wake an unused
-                          // one.
-                          KeyRange watched =
-                              prefix && first.reply().status() == 404
-                                  ? Txns.range(KvStore.LAST_WRITE, false)
-                                  : Txns.range(key, prefix);
-                          return blocking.reply(
-                              call,
-                              first,
-                              new BlockingQueries.Source(
-                                  user, () -> read(call.later(), call, key, prefix), watched));
-                        }));
+                        first -> indexed.reply(call, user, first, source(call, scope, first))));
   }
 
-  private Future<Answer> read(CallContext context, Call call, String key, boolean prefix) {
-    return registry
-        .store()
-        .allow(context, Txns.range(key, prefix), false)
-        .compose(allowed -> kv.list(context, key, prefix, call.has("keys"), call.has("stale")))
+  /** Spring waits for its prefixes in turn, so any write must end the wait for an unused one. */
+  private BlockingQueries.Source source(Call call, Scope scope, Answer first) {
+    boolean unusedPrefix = scope.isPrefix() && first.reply().status() == 404;
+    Keys watched = unusedPrefix ? Keys.key(OwnKeys.LAST_WRITE) : scope.keys();
+    return indexed.ofKeys(watched, () -> read(call.renewedRequester(), call, scope));
+  }
+
+  private Future<Answer> read(Requester requester, Call call, Scope scope) {
+    Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
+    return store
+        .requireRead(requester, scope.keys())
         .compose(
-            found ->
-                registry.offLoop(
-                    () ->
-                        new Answer(
-                            encode(call, key, found.pairs()), found.index(), found.revision())));
+            allowed -> reader.list(store.asRoot(requester), scope, content, call.mode().ofStore()))
+        .compose(found -> loop.offLoop(() -> answer(call, scope, found)));
   }
 
-  private static HttpReply encode(Call call, String key, List<KvStore.Pair> pairs) {
-    int root = KvStore.rootOf(call.namespace()).length();
-    if (pairs.isEmpty()) {
-      return call.has("keys") && key.length() == root
-          ? HttpReply.json(200, new JsonArray())
-          : HttpReply.empty(404);
+  private static Answer answer(Call call, Scope scope, Listing found) {
+    return new Answer(encode(call, scope, found.pairs()), found.index(), found.revision());
+  }
+
+  private static HttpReply encode(Call call, Scope scope, List<Pair> pairs) {
+    String root = OwnKeys.valuesOf(call.namespace());
+    boolean listsAllNames = call.has("keys") && scope.key().equals(root);
+    if (pairs.isEmpty() && !listsAllNames) {
+      return HttpReply.empty(404);
     }
     if (call.has("keys")) {
-      String separator = call.text("separator");
       List<String> names =
           pairs.stream()
-              .map(pair -> pair.value().getKey().toStringUtf8())
-              .map(
-                  name -> {
-                    int at = separator.isEmpty() ? -1 : name.indexOf(separator, key.length());
-                    return name.substring(root, at < 0 ? name.length() : at + separator.length());
-                  })
+              .map(pair -> upToSeparator(pair.value().key(), scope, call.text("separator")))
+              .map(key -> key.substring(root.length()))
               .distinct()
               .toList();
       return HttpReply.json(200, new JsonArray(names));
     }
-    if (call.has("raw") && !call.has("recurse")) {
-      return HttpReply.of(200, "text/plain", List.of(pairs.get(0).value().getValue().toByteArray()))
+    if (call.has("raw") && !scope.isPrefix()) {
+      // A browser must not run a value as a page of this site.
+      return HttpReply.of(200, "text/plain", List.of(pairs.get(0).value().value().toByteArray()))
           .with("X-Content-Type-Options", "nosniff")
           .with("Content-Security-Policy", "sandbox");
     }
@@ -115,71 +117,77 @@ final class KvRoutes {
         200, new JsonArray(pairs.stream().map(pair -> toJson(pair, root)).toList()));
   }
 
-  private static JsonObject toJson(KvStore.Pair pair, int root) {
-    byte[] value = pair.value().getValue().toByteArray();
+  /** Cuts a key after the first separator that follows the prefix. */
+  private static String upToSeparator(String key, Scope scope, String separator) {
+    int at = separator.isEmpty() ? -1 : key.indexOf(separator, scope.key().length());
+    return at < 0 ? key : key.substring(0, at + separator.length());
+  }
+
+  private static JsonObject toJson(Pair pair, String root) {
+    byte[] value = pair.value().value().toByteArray();
     JsonObject json =
         new JsonObject()
             .put("LockIndex", pair.meta().lockIndex())
-            .put("Key", pair.value().getKey().toStringUtf8().substring(root))
+            .put("Key", pair.value().key().substring(root.length()))
             .put("Flags", new BigInteger(Long.toUnsignedString(pair.meta().flags())))
             .put("Value", value.length == 0 ? null : Base64.getEncoder().encodeToString(value));
-    if (!pair.meta().session().isEmpty()) {
+    if (pair.meta().isLocked()) {
       json.put("Session", pair.meta().session());
     }
-    return json.put("CreateIndex", pair.value().getCreateRevision())
-        .put("ModifyIndex", pair.value().getModRevision());
+    return json.put("CreateIndex", pair.value().createRevision())
+        .put("ModifyIndex", pair.value().modRevision());
   }
 
-  private static @Nullable Long cas(Call call) {
-    return call.has("cas") ? Long.valueOf(call.unsigned("cas")) : null;
-  }
+  // Writes.
 
-  private static void refuseTogether(Call call, String... names) {
-    if (Stream.of(names).filter(call::has).count() > 1) {
-      throw Exchange.invalid("Conflicting flags: " + String.join(", ", names));
+  private Future<HttpReply> put(Call call) {
+    call.refuseTogether("cas", "acquire", "release");
+    Scope scope = keyOf(call);
+    ByteString value = ByteString.copyFrom(call.exchange().body().getBytes());
+    KvWriter.Put put = new KvWriter.Put(scope.key(), value, call.unsigned("flags"));
+    if (call.has("cas")) {
+      long index = call.unsigned("cas");
+      return write(call, scope, root -> writer.putIfIndex(root, put, index));
     }
+    if (call.has("acquire")) {
+      String session = sessionId(call, "acquire");
+      return write(call, scope, root -> writer.acquire(root, put, session));
+    }
+    if (call.has("release")) {
+      String session = sessionId(call, "release");
+      return write(call, scope, root -> writer.release(root, put, session));
+    }
+    return write(call, scope, root -> writer.put(root, put));
   }
 
-  private static String session(Call call, String parameter) {
-    if (call.has(parameter) && !Sessions.isId(call.text(parameter))) {
+  private static String sessionId(Call call, String parameter) {
+    if (!Session.isId(call.text(parameter))) {
       throw Exchange.error(
           Code.INTERNAL, "invalid session: ?" + parameter + " needs the id of one");
     }
     return call.text(parameter);
   }
 
-  private Future<HttpReply> put(Call call) {
-    refuseTogether(call, "cas", "acquire", "release");
-    if (call.exchange().body().length() > MAX_VALUE_BYTES) {
-      throw Exchange.error(Code.OUT_OF_RANGE, "Value exceeds " + MAX_VALUE_BYTES + " byte limit");
-    }
-    KvStore.Write write =
-        new KvStore.Write(
-            keyOf(call, false),
-            ByteString.copyFrom(call.exchange().body().getBytes()),
-            call.unsigned("flags"),
-            cas(call),
-            session(call, "acquire"),
-            session(call, "release"));
-    return change(call, Txns.range(write.key(), false), () -> kv.write(call.context(), write));
-  }
-
   private Future<HttpReply> delete(Call call) {
-    refuseTogether(call, "cas", "recurse");
-    boolean prefix = call.has("recurse");
-    String key = keyOf(call, prefix);
-    Long cas = cas(call);
-    return change(
-        call,
-        Txns.range(key, prefix),
-        () -> prefix ? kv.removeAll(call.context(), key) : kv.remove(call.context(), key, cas));
+    call.refuseTogether("cas", "recurse");
+    if (call.has("recurse")) {
+      Scope prefix = prefixOf(call);
+      return write(call, prefix, root -> writer.deletePrefix(root, prefix.key()));
+    }
+    Scope scope = keyOf(call);
+    if (call.has("cas")) {
+      long index = call.unsigned("cas");
+      return write(call, scope, root -> writer.deleteIfIndex(root, scope.key(), index));
+    }
+    return write(call, scope, root -> writer.delete(root, scope.key()));
   }
 
-  private Future<HttpReply> change(Call call, KeyRange keys, Supplier<Future<Boolean>> write) {
-    return registry
-        .store()
-        .allow(call.context(), keys, true)
-        .compose(allowed -> write.get())
+  /** A condition that fails is 200 with {@code false}, as in Consul. */
+  private Future<HttpReply> write(
+      Call call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
+    return store
+        .requireWrite(call.requester(), scope.keys())
+        .compose(allowed -> asRoot.apply(store.asRoot(call.requester())))
         .map(done -> HttpReply.json(200, done));
   }
 }

@@ -2,170 +2,186 @@ package io.mooring.dialect.consul;
 
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.dialect.Exchange;
-import io.vertx.core.json.JsonObject;
+import io.mooring.dialect.consul.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.ConsulDetails.Node;
+import io.mooring.dialect.consul.ConsulDetails.Weights;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A service as a client sends it. */
+/**
+ * A service as a client sends it. What Mooring cannot do is refused, never ignored.
+ *
+ * @param endpoint its URL in the catalogue
+ * @param metadata those that were sent, and its tags and weight for other protocols
+ */
 record ServiceDefinition(
-    ConsulDetails kept,
+    ConsulDetails details,
     String endpoint,
     Map<String, String> metadata,
     List<CheckDefinition> checks) {
 
   private static final int MAX_NAME_CHARS = 255;
-  private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::", "[::]");
+  private static final int MAX_PORT = 65_535;
+  private static final int MAX_WEIGHT = 65_535;
+  private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::", "[::]");
 
-  /**
-   * Reads the body of {@code agent/service/register}.
-   *
-   * @throws IllegalArgumentException with the rule that a field breaks
-   */
-  static ServiceDefinition ofAgent(Fields fields, String node, String caller) {
-    String name = fields.text("Name");
-    String id = fields.text("ID", name);
-    List<Fields> sent = checksOf(fields);
+  /** What a registration does with the stored checks that it does not name. */
+  enum OtherChecks {
+    KEEP,
+    REMOVE
+  }
+
+  /** Reads the body of {@code agent/service/register}; the node's address is the caller's. */
+  static ServiceDefinition ofAgent(Fields body, Node node) {
+    String name = body.text("Name");
+    String id = body.text("ID", name);
+    List<Fields> sent = checksOf(body);
     List<CheckDefinition> checks = new ArrayList<>();
     for (Fields check : sent) {
-      String usual = "service:" + id + (sent.size() > 1 ? ":" + (checks.size() + 1) : "");
-      checks.add(CheckDefinition.parse(check, check.text("CheckID", usual), caller));
+      String number = sent.size() > 1 ? ":" + (checks.size() + 1) : "";
+      String checkId = check.text("CheckID", "service:" + id + number);
+      checks.add(CheckDefinition.ofAgent(check, checkId, node.address()));
     }
-    return of(fields, name, node, caller, checks);
+    return of(body, name, node, checks);
   }
 
   /** Reads the body of {@code catalog/register}. */
-  static ServiceDefinition ofCatalog(Fields fields) {
-    if (!fields.isSet("Node") || !fields.isSet("Address") || !fields.isSet("Service")) {
+  static ServiceDefinition ofCatalog(Fields body) {
+    if (!body.isSet("Node") || !body.isSet("Address") || !body.isSet("Service")) {
       throw Exchange.invalid(
           "Must provide Node, Address and Service: a node exists by its services");
     }
-    if (fields.isSet("NodeMeta")) {
+    if (body.isSet("NodeMeta")) {
       throw Exchange.invalid("Mooring keeps no NodeMeta");
     }
-    Fields service = fields.object("Service");
-    List<Fields> checks = checksOf(fields);
+    Fields service = body.object("Service");
+    List<Fields> checks = checksOf(body);
     if (checks.stream().anyMatch(check -> !check.isSet("ServiceID"))) {
       throw Exchange.invalid("Mooring has no checks of nodes: a check needs a ServiceID");
     }
     return of(
         service,
         service.text("Service"),
-        fields.text("Node"),
-        fields.text("Address"),
-        checks.stream().map(CheckDefinition::fixed).toList());
+        new Node(body.text("Node"), body.text("Address")),
+        checks.stream().map(CheckDefinition::ofCatalog).toList());
   }
 
-  private static List<Fields> checksOf(Fields fields) {
-    return Stream.concat(Stream.of(fields.object("Check")), fields.objects("Checks").stream())
+  /** Both fields may be there, and some clients send an empty object for no check. */
+  private static List<Fields> checksOf(Fields body) {
+    return Stream.concat(Stream.of(body.object("Check")), body.objects("Checks").stream())
         .filter(check -> !check.isEmpty())
         .toList();
   }
 
   private static ServiceDefinition of(
-      Fields fields, String name, String node, String nodeAddress, List<CheckDefinition> checks) {
-    String id = fields.text("ID", name);
-    String address = fields.text("Address");
-    if (name.isEmpty() || Math.max(name.length(), id.length() + node.length()) > MAX_NAME_CHARS) {
+      Fields service, String name, Node node, List<CheckDefinition> checks) {
+    String id = service.text("ID", name);
+    String address = service.text("Address");
+    int longestName = Math.max(name.length(), id.length() + node.name().length());
+    if (name.isEmpty() || longestName > MAX_NAME_CHARS) {
       throw Exchange.invalid(
           "Missing service name, or a name or an id of more than "
               + MAX_NAME_CHARS
               + " characters");
     }
-    if (ANY_ADDRESS.contains(address)) {
+    if (WILDCARD_ADDRESSES.contains(address)) {
       throw Exchange.invalid("Invalid service address");
     }
-    if (!Set.of("", "typical").contains(fields.text("Kind"))
-        || fields.isSet("Proxy")
-        || fields.isSet("Connect")
-        || fields.object("Connect").has("SidecarService")) {
+    refuseUnsupported(service);
+
+    List<String> tags = service.texts("Tags");
+    Weights weights = weightsOf(service);
+    Map<String, String> metadata = JsonFields.textMap(service, "Meta");
+    List<String> addedMeta = addForOtherProtocols(metadata, tags, weights);
+    Map<String, CheckLabel> labels = new HashMap<>();
+    checks.forEach(check -> labels.put(check.id(), check.label()));
+    boolean tagOverride = service.isTrue("EnableTagOverride");
+    ConsulDetails details =
+        new ConsulDetails(
+            node, name, id, address, tags, weights, tagOverride, addedMeta, labels, "");
+
+    String scheme = "true".equals(metadata.get("secure")) ? "https" : "http"; // as Spring has it
+    String host = address.isEmpty() ? node.address() : address;
+    String endpoint = Endpoint.url(scheme, host, JsonFields.count(service, "Port", MAX_PORT));
+    if (endpoint == null) {
+      throw Exchange.invalid("Invalid service address: it must be a host name or an IP address");
+    }
+    return new ServiceDefinition(details, endpoint, metadata, checks);
+  }
+
+  /** It goes by values, since clients send every field that they know, with its zero. */
+  private static void refuseUnsupported(Fields service) {
+    if (!Set.of("", "typical").contains(service.text("Kind"))
+        || service.isSet("Proxy")
+        || service.isSet("Connect")
+        || service.object("Connect").has("SidecarService")) {
       throw Exchange.invalid("Mooring has no service mesh: leave out Kind, Proxy and Connect");
     }
-    if (fields.isSet("SocketPath") || fields.isSet("Ports")) {
+    if (service.isSet("SocketPath") || service.isSet("Ports")) {
       throw Exchange.invalid(
           "A service has one Address and one Port here: no SocketPath, no Ports");
     }
-    List<String> tags = fields.texts("Tags");
-    JsonObject weights = weights(fields);
-    Map<String, String> metadata = fields.map("Meta");
-    List<String> added = new ArrayList<>();
-    if (!tags.isEmpty() && metadata.putIfAbsent("tags", String.join(",", tags)) == null) {
-      added.add("tags");
-    }
-    if (!weights.isEmpty()
-        && metadata.putIfAbsent("weight", weights.getString("Passing")) == null) {
-      added.add("weight");
-    }
-    JsonObject names = new JsonObject();
-    checks.forEach(one -> names.put(one.check().id(), one.names()));
-    return new ServiceDefinition(
-        new ConsulDetails(
-            node,
-            nodeAddress,
-            name,
-            id,
-            address,
-            tags,
-            weights,
-            fields.isTrue("EnableTagOverride"),
-            added,
-            names,
-            ""),
-        endpoint(
-            "true".equals(metadata.get("secure")) ? "https" : "http",
-            address.isEmpty() ? nodeAddress : address,
-            fields.number("Port", 65_535)),
-        metadata,
-        checks);
   }
 
-  private static JsonObject weights(Fields service) {
+  private static @Nullable Weights weightsOf(Fields service) {
     if (!service.isSet("Weights")) {
-      return new JsonObject();
+      return null;
     }
     Fields weights = service.object("Weights");
-    if (weights.number("Passing", 65_535) < 1) {
+    int passing = JsonFields.count(weights, "Passing", MAX_WEIGHT);
+    if (passing < 1) {
       throw Exchange.invalid("Invalid Weights: Passing must be greater than 0");
     }
-    return ServiceEntry.weights(
-        weights.number("Passing", 65_535), weights.number("Warning", 65_535));
+    return new Weights(passing, JsonFields.count(weights, "Warning", MAX_WEIGHT));
   }
 
-  private static String endpoint(String scheme, String host, int port) {
-    String url = Endpoint.url(scheme, host, port);
-    if (url == null) {
-      throw Exchange.invalid("Invalid service address: it must be a host name or an IP address");
+  /** Other protocols find tags and weights in the metadata. Returns the keys that it has added. */
+  private static List<String> addForOtherProtocols(
+      Map<String, String> metadata, List<String> tags, @Nullable Weights weights) {
+    List<String> added = new ArrayList<>();
+    if (!tags.isEmpty() && !metadata.containsKey("tags")) {
+      metadata.put("tags", String.join(",", tags));
+      added.add("tags");
     }
-    return url;
+    if (weights != null && !metadata.containsKey("weight")) {
+      metadata.put("weight", Integer.toString(weights.passing()));
+      added.add("weight");
+    }
+    return added;
+  }
+
+  List<HealthCheck> healthChecks() {
+    return checks.stream().map(CheckDefinition::check).toList();
   }
 
   /**
-   * Returns what replaces a stored instance. Its maintenance stays.
+   * Returns what is to be stored. As in Consul, maintenance outlasts a registration.
    *
-   * @param keepChecks whether the checks stay that this definition does not have
+   * @param earlier what Consul's routes have stored under the name; null for nothing
    */
-  Draft replace(InstanceName name, @Nullable Draft stored, boolean keepChecks) {
-    ConsulDetails old = ConsulDetails.of(stored);
-    if (stored != null && old == null) {
-      throw Exchange.invalid("this instance is registered through another protocol");
-    }
+  Draft toDraft(InstanceName name, @Nullable Draft earlier, OtherChecks otherChecks) {
     Draft draft = Draft.of(name, ConsulFlags.NAME, List.of(endpoint), metadata);
-    ConsulDetails next = kept;
-    if (stored != null && old != null) {
-      next = kept.inMaintenance(old.maintenance());
-      if (keepChecks) {
-        stored.checks().forEach(draft::put);
-        old.checks().stream()
-            .filter(names -> !kept.checks().containsKey(names.getKey()))
-            .forEach(names -> kept.checks().put(names.getKey(), names.getValue()));
-      }
+    if (earlier == null) {
+      checks.forEach(check -> check.addTo(draft, null));
+      return details.writeTo(draft);
     }
-    checks.forEach(one -> one.into(draft, stored == null ? null : stored.check(one.check().id())));
-    return next.into(draft);
+    if (otherChecks == OtherChecks.KEEP) {
+      earlier.checks().forEach(draft::put);
+    }
+    checks.forEach(check -> check.addTo(draft, earlier.check(check.id())));
+    ConsulDetails stored = ConsulDetails.of(earlier);
+    return details
+        .withLabels(stored.withLabels(details.labels()).labels())
+        .withMaintenance(stored.maintenance())
+        .writeTo(draft);
   }
 }

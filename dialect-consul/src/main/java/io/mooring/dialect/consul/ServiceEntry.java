@@ -5,252 +5,294 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.consul.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.ConsulDetails.Weights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * An instance of any protocol in Consul's shapes. No field is null.
+ * An instance of any protocol as Consul's readers see it, and its shapes in JSON. No field of those
+ * is null, since some clients cannot read one.
  *
- * @param checks an instance without any gets one, since Fabio and Traefik notice it only by that
+ * @param checks without that of the node. An instance without any gets one, since Fabio and Traefik
+ *     notice it only by that
+ * @param index the revision at which it was last written, which stands for all of its indexes
  */
-record ServiceEntry(JsonObject node, JsonObject service, List<JsonObject> checks) {
+record ServiceEntry(Node node, Service service, List<Check> checks, long index) {
 
-  static final String PASSING = "passing";
-  static final String WARNING = "warning";
-  static final String CRITICAL = "critical";
+  /** The id of the only check of a node. There is no agent that could fail, so it passes. */
+  static final String NODE_CHECK = "serfHealth";
 
-  private static final String MAINTENANCE = "_service_maintenance:";
+  /** Spring recognizes maintenance by the name of its check, and Go's client by this prefix. */
+  private static final String MAINTENANCE_PREFIX = "_service_maintenance:";
 
-  /** Has every field, for the selectors of filters. */
-  static final ServiceEntry SAMPLE = sample();
+  private static final String MAINTENANCE_NAME = "Service Maintenance Mode";
 
-  private static ServiceEntry sample() {
-    JsonObject node = node("", "", "", 0);
-    JsonObject service =
-        service("", "", "", 0, List.of(), Map.of(), 0).put("Weights", weights(1, 1));
-    return new ServiceEntry(node, service, List.of(check(node, service, "", "", PASSING)));
-  }
+  /** The fields of a service that {@link #toCatalogJson} has with the prefix {@code Service}. */
+  private static final List<String> FLATTENED =
+      List.of("Kind", "ID", "Tags", "Address", "Port", "Meta", "Weights", "EnableTagOverride");
 
-  /**
-   * Converts an instance.
-   *
-   * @param mixed whether its service has instances of other protocols, whose usual weight is 100
-   */
-  static ServiceEntry of(Named named, String datacenter, boolean mixed) {
-    Instance instance = named.instance();
-    ConsulDetails kept = ConsulDetails.of(instance);
-    Endpoint endpoint = instance.webEndpoint();
-    Map<String, String> meta = new TreeMap<>(instance.metadata());
-    long index = instance.modRevision();
-    JsonObject node;
-    JsonObject service;
-    if (kept == null) {
-      if (endpoint.scheme().equals("https")) {
-        meta.put("secure", "true");
-      }
-      List<String> tags =
-          Stream.of(meta.getOrDefault("tags", "").split(","))
-              .filter(tag -> !tag.isEmpty())
-              .toList();
-      node = node(endpoint.host(), endpoint.host(), datacenter, index);
-      // An id must be unique on its node, and Eureka's is the host unless a client sends one.
-      String scope = instance.id().equals(endpoint.host()) ? named.service().name() + ":" : "";
-      service =
-          service(
-                  scope + instance.id(),
-                  named.service().name(),
-                  endpoint.host(),
-                  endpoint.port(),
-                  tags,
-                  meta,
-                  index)
-              .put("Weights", weights(instance.weight(), 1));
-    } else {
-      kept.added().forEach(meta::remove);
-      int usual = mixed ? instance.weight() : 1;
-      int passing = kept.weights().getValue("Passing") instanceof Integer sent ? sent : usual;
-      int warning = kept.weights().getValue("Warning") instanceof Integer sent ? sent : 1;
-      node = node(kept.node(), kept.nodeAddress(), datacenter, index);
-      service =
-          service(kept.id(), kept.name(), kept.address(), endpoint.port(), kept.tags(), meta, index)
-              .put(
-                  "Weights",
-                  weights(instance.control() == null ? passing : instance.weight(), warning))
-              .put("EnableTagOverride", kept.tagOverride());
+  /** Its shapes have every field, for the selectors of filters. */
+  static final ServiceEntry SAMPLE =
+      new ServiceEntry(
+          new Node("", "", ""),
+          Service.NONE,
+          List.of(new Check("", CheckLabel.NONE, State.PASSING, "", "")),
+          0);
+
+  record Node(String name, String address, String datacenter) {
+
+    /** Returns an id that is the same on every member. */
+    String id() {
+      return UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString();
     }
-    return new ServiceEntry(node, service, checks(node, service, instance, kept));
   }
 
-  static JsonObject node(String name, String address, String datacenter, long index) {
-    return new JsonObject()
-        .put("ID", UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString())
-        .put("Node", name)
-        .put("Address", address)
-        .put("Datacenter", datacenter)
-        .put("TaggedAddresses", JsonObject.of("lan", address, "wan", address))
-        .put("Meta", new JsonObject())
-        .put("CreateIndex", index)
-        .put("ModifyIndex", index);
-  }
-
-  private static JsonObject service(
+  record Service(
       String id,
       String name,
       String address,
       int port,
       List<String> tags,
       Map<String, String> meta,
-      long index) {
-    return new JsonObject()
-        .put("Kind", "")
-        .put("ID", id)
-        .put("Service", name)
-        .put("Tags", new JsonArray(tags))
-        .put("Address", address)
-        .put("Meta", new JsonObject(new TreeMap<>(meta)))
-        .put("Port", port)
-        .put("EnableTagOverride", false)
-        .put("CreateIndex", index)
-        .put("ModifyIndex", index);
+      Weights weights,
+      boolean tagOverride) {
+
+    /** The service of a check that belongs to a node. */
+    static final Service NONE =
+        new Service("", "", "", 0, List.of(), Map.of(), Weights.DEFAULT, false);
   }
 
-  static JsonObject weights(int passing, int warning) {
-    return JsonObject.of("Passing", passing, "Warning", warning);
-  }
+  /**
+   * A check with its result.
+   *
+   * @param state never {@link State#PENDING}: Java's clients read it as an enumeration of three
+   */
+  record Check(String id, CheckLabel label, State state, String output, String type) {
 
-  private static List<JsonObject> checks(
-      JsonObject node, JsonObject service, Instance instance, @Nullable ConsulDetails kept) {
-    String id = service.getString("ID");
-    String usualName = "Service '" + service.getString("Service") + "' check";
-    List<JsonObject> checks = new ArrayList<>();
-    for (HealthCheck check : kept == null ? List.<HealthCheck>of() : instance.checks()) {
-      JsonObject names =
-          kept == null ? new JsonObject() : ConsulDetails.object(kept.checks(), check.id());
-      String name = ConsulDetails.text(names, "Name");
-      checks.add(
-          check(node, service, check.id(), name.isEmpty() ? usualName : name, wordOf(check.state()))
-              .put("Notes", ConsulDetails.text(names, "Notes"))
-              .put("Output", check.reason())
-              .put("Type", typeOf(check)));
+    private boolean isMaintenance() {
+      return id.startsWith(MAINTENANCE_PREFIX);
     }
+  }
+
+  // From the catalogue.
+
+  /**
+   * Converts an instance.
+   *
+   * @param mixed whether its service has instances of other protocols, whose default weight is 100
+   */
+  static ServiceEntry of(Named named, String datacenter, boolean mixed) {
+    Instance instance = named.instance();
+    if (ConsulDetails.isConsuls(instance)) {
+      return ofConsul(instance, datacenter, mixed);
+    }
+    return ofOtherProtocol(instance, named.service().name(), datacenter);
+  }
+
+  private static ServiceEntry ofConsul(Instance instance, String datacenter, boolean mixed) {
+    ConsulDetails details = ConsulDetails.of(instance);
+    Map<String, String> meta = new TreeMap<>(instance.metadata());
+    details.addedMeta().forEach(meta::remove);
+    Service service =
+        new Service(
+            details.id(),
+            details.name(),
+            details.address(),
+            instance.webEndpoint().port(),
+            details.tags(),
+            meta,
+            weightsOf(instance, details, mixed),
+            details.tagOverride());
+    List<Check> checks = new ArrayList<>();
+    for (HealthCheck check : instance.checks()) {
+      checks.add(checkOf(check, details.labelOf(check.id()), service));
+    }
+    addStatusChecks(checks, instance, service, details.maintenance());
+    Node node = new Node(details.node().name(), details.node().address(), datacenter);
+    return new ServiceEntry(node, service, checks, instance.modRevision());
+  }
+
+  private static Weights weightsOf(Instance instance, ConsulDetails details, boolean mixed) {
+    Weights sent = details.weights();
+    if (sent == null) {
+      boolean weighed = mixed || instance.control() != null;
+      return weighed ? new Weights(instance.weight(), 1) : Weights.DEFAULT;
+    }
+    return instance.control() == null ? sent : new Weights(instance.weight(), sent.warning());
+  }
+
+  /** Its host is its node. */
+  private static ServiceEntry ofOtherProtocol(Instance instance, String name, String datacenter) {
+    Endpoint endpoint = instance.webEndpoint();
+    String host = endpoint.host();
+    Map<String, String> meta = new TreeMap<>(instance.metadata());
+    if (endpoint.scheme().equals("https")) {
+      meta.put("secure", "true");
+    }
+    List<String> tags =
+        Stream.of(meta.getOrDefault("tags", "").split(",")).filter(tag -> !tag.isEmpty()).toList();
+    // An id must be unique on its node, and Eureka's is the host unless a client sends one.
+    String id = instance.id().equals(host) ? name + ":" + host : instance.id();
+    Weights weights = new Weights(instance.weight(), 1);
+    Service service = new Service(id, name, host, endpoint.port(), tags, meta, weights, false);
+    List<Check> checks = new ArrayList<>();
+    addStatusChecks(checks, instance, service, "");
+    return new ServiceEntry(
+        new Node(host, host, datacenter), service, checks, instance.modRevision());
+  }
+
+  private static Check checkOf(HealthCheck check, CheckLabel label, Service service) {
+    String name = label.name().isEmpty() ? defaultCheckName(service) : label.name();
+    State state = check.state() == State.PENDING ? State.CRITICAL : check.state();
+    return new Check(
+        check.id(), new CheckLabel(name, label.notes()), state, check.reason(), typeOf(check));
+  }
+
+  private static String defaultCheckName(Service service) {
+    return "Service '" + service.name() + "' check";
+  }
+
+  /** Consul calls a check by HTTPS {@code http}, and one by gRPC with TLS {@code grpc}. */
+  private static String typeOf(HealthCheck check) {
+    Probe probe = check.probe();
+    if (probe != null) {
+      return probe.target().scheme().replaceFirst("s$", "");
+    }
+    return check.ttlSeconds() > 0 ? "ttl" : "";
+  }
+
+  /** Consul has no status beside the checks, so these carry it. */
+  private static void addStatusChecks(
+      List<Check> checks, Instance instance, Service service, String maintenanceReason) {
     Status status = instance.status();
     if (checks.isEmpty()) {
-      boolean passing = status == Status.UP || status == Status.DRAINED;
-      checks.add(
-          check(node, service, "service:" + id, usualName, passing ? PASSING : CRITICAL)
-              .put("Output", passing ? "" : status.name()));
+      String id = "service:" + service.id();
+      CheckLabel label = new CheckLabel(defaultCheckName(service), "");
+      if (status == Status.UP || status == Status.DRAINED) {
+        checks.add(new Check(id, label, State.PASSING, "", ""));
+      } else {
+        checks.add(new Check(id, label, State.CRITICAL, status.name(), ""));
+      }
     }
     if (status == Status.DRAINED) {
       Control control = instance.control();
-      String reason =
-          control != null && control.drain()
-              ? control.reason()
-              : kept == null ? "" : kept.maintenance();
+      String reason = control != null && control.drain() ? control.reason() : maintenanceReason;
+      CheckLabel label = new CheckLabel(MAINTENANCE_NAME, reason);
       checks.add(
           0,
-          check(node, service, MAINTENANCE + id, "Service Maintenance Mode", CRITICAL)
-              .put("Notes", reason)
-              .put("Type", "maintenance"));
+          new Check(MAINTENANCE_PREFIX + service.id(), label, State.CRITICAL, "", "maintenance"));
     }
-    return checks;
   }
 
-  private static String wordOf(HealthCheck.State state) {
-    return state == HealthCheck.State.PENDING ? CRITICAL : state.text();
+  // Questions.
+
+  /** Returns the worst state of its checks. */
+  State state() {
+    return worst(checks.stream().map(Check::state).toList());
   }
 
-  private static String typeOf(HealthCheck check) {
-    Probe probe = check.probe();
-    if (probe == null) {
-      return check.ttlSeconds() > 0 ? "ttl" : "";
+  static State worst(Collection<State> states) {
+    if (states.contains(State.CRITICAL)) {
+      return State.CRITICAL;
     }
-    return probe.target().scheme().replaceFirst("s$", "");
-  }
-
-  private static JsonObject check(
-      JsonObject node, JsonObject service, String id, String name, String status) {
-    return new JsonObject()
-        .put("Node", node.getString("Node"))
-        .put("CheckID", id)
-        .put("Name", name)
-        .put("Status", status)
-        .put("Notes", "")
-        .put("Output", "")
-        .put("ServiceID", service.getString("ID", ""))
-        .put("ServiceName", service.getString("Service", ""))
-        .put("ServiceTags", service.getJsonArray("Tags", new JsonArray()))
-        .put("Type", "")
-        .put("Definition", new JsonObject())
-        .put("CreateIndex", node.getLong("CreateIndex"))
-        .put("ModifyIndex", node.getLong("ModifyIndex"));
-  }
-
-  String nodeName() {
-    return node.getString("Node");
-  }
-
-  String id() {
-    return service.getString("ID");
-  }
-
-  /** There is no agent that could fail, so the check of a node always passes. */
-  JsonObject nodeCheck() {
-    return check(node, new JsonObject(), "serfHealth", "Serf Health Status", PASSING);
-  }
-
-  /** Returns the worst status of its checks. */
-  String status() {
-    return worst(checks.stream().map(check -> check.getString("Status")).toList());
-  }
-
-  static String worst(List<String> statuses) {
-    return statuses.contains(CRITICAL) ? CRITICAL : statuses.contains(WARNING) ? WARNING : PASSING;
+    return states.contains(State.WARNING) ? State.WARNING : State.PASSING;
   }
 
   boolean isInMaintenance() {
-    return checks.stream().anyMatch(ServiceEntry::isMaintenance);
+    return checks.stream().anyMatch(Check::isMaintenance);
   }
 
-  private static boolean isMaintenance(JsonObject check) {
-    return check.getString("CheckID").startsWith(MAINTENANCE);
+  boolean hasTag(String tag) {
+    return service.tags().stream().anyMatch(tag::equalsIgnoreCase);
   }
 
   /** Drops the check that an instance without any has got. */
   ServiceEntry withOnlyMaintenance() {
     return new ServiceEntry(
-        node, service, checks.stream().filter(ServiceEntry::isMaintenance).toList());
+        node, service, checks.stream().filter(Check::isMaintenance).toList(), index);
   }
 
-  boolean hasTag(String tag) {
-    return service.getJsonArray("Tags").stream()
-        .anyMatch(own -> tag.equalsIgnoreCase(own.toString()));
-  }
+  // Shapes.
 
   /** Returns an element of {@code health/service}. */
-  JsonObject health() {
-    JsonArray all = JsonArray.of(nodeCheck());
-    checks.forEach(all::add);
-    return JsonObject.of("Node", node, "Service", service, "Checks", all);
+  JsonObject toHealthJson() {
+    JsonArray all = JsonArray.of(nodeCheckJson());
+    checksJson().forEach(all::add);
+    return JsonObject.of("Node", nodeJson(), "Service", serviceJson(), "Checks", all);
   }
 
-  /** Returns an element of {@code catalog/service}. */
-  JsonObject flat() {
-    JsonObject json = node.copy();
-    json.put("NodeMeta", json.remove("Meta")).put("ServiceName", service.getString("Service"));
-    for (String field : "Kind ID Tags Address Port Meta Weights EnableTagOverride".split(" ")) {
-      json.put("Service" + field, service.getValue(field));
-    }
+  /** Returns an element of {@code catalog/service}: the node and the service in one object. */
+  JsonObject toCatalogJson() {
+    JsonObject json = nodeJson();
+    json.put("NodeMeta", json.remove("Meta")).put("ServiceName", service.name());
+    JsonObject nested = serviceJson();
+    FLATTENED.forEach(field -> json.put("Service" + field, nested.getValue(field)));
     return json;
+  }
+
+  JsonObject nodeJson() {
+    return new JsonObject()
+        .put("ID", node.id())
+        .put("Node", node.name())
+        .put("Address", node.address())
+        .put("Datacenter", node.datacenter())
+        .put("TaggedAddresses", JsonObject.of("lan", node.address(), "wan", node.address()))
+        .put("Meta", new JsonObject())
+        .put("CreateIndex", index)
+        .put("ModifyIndex", index);
+  }
+
+  JsonObject serviceJson() {
+    return new JsonObject()
+        .put("Kind", "")
+        .put("ID", service.id())
+        .put("Service", service.name())
+        .put("Tags", new JsonArray(service.tags()))
+        .put("Address", service.address())
+        .put("Meta", new JsonObject(new TreeMap<>(service.meta())))
+        .put("Port", service.port())
+        .put("EnableTagOverride", service.tagOverride())
+        .put("CreateIndex", index)
+        .put("ModifyIndex", index)
+        .put("Weights", service.weights().toJson());
+  }
+
+  List<JsonObject> checksJson() {
+    return checks.stream().map(check -> checkJson(check, service)).toList();
+  }
+
+  JsonObject nodeCheckJson() {
+    CheckLabel label = new CheckLabel("Serf Health Status", "");
+    return checkJson(new Check(NODE_CHECK, label, State.PASSING, "", ""), Service.NONE);
+  }
+
+  private JsonObject checkJson(Check check, Service of) {
+    return new JsonObject()
+        .put("Node", node.name())
+        .put("CheckID", check.id())
+        .put("Name", check.label().name())
+        .put("Status", check.state().text())
+        .put("Notes", check.label().notes())
+        .put("Output", check.output())
+        .put("ServiceID", of.id())
+        .put("ServiceName", of.name())
+        .put("ServiceTags", new JsonArray(of.tags()))
+        .put("Type", check.type())
+        .put("Definition", new JsonObject())
+        .put("CreateIndex", index)
+        .put("ModifyIndex", index);
   }
 }

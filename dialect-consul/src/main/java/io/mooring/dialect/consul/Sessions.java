@@ -1,224 +1,200 @@
 package io.mooring.dialect.consul;
 
-import static io.mooring.dialect.consul.Txns.all;
-import static io.mooring.dialect.consul.Txns.delete;
-import static io.mooring.dialect.consul.Txns.exists;
-import static io.mooring.dialect.consul.Txns.get;
-import static io.mooring.dialect.consul.Txns.one;
-import static io.mooring.dialect.consul.Txns.put;
-import static io.mooring.dialect.consul.Txns.touch;
-import static io.mooring.dialect.consul.Txns.utf8;
-
-import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
-import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.api.mvccpb.KeyValue;
-import io.mooring.dialect.Exchange;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.service.call.CallContext;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
-import io.vertx.core.json.JsonObject;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Predicate;
 
 /**
- * Consul's sessions. Each has two keys below {@link Txns#OWN}: {@code sessions/ID} with its fields,
- * and {@code alive/ID}, which has its lease. When the second has gone, the leader gives up the
- * session's locks and then deletes the first; so a new leader finishes what an old one has begun.
+ * Stores Consul's sessions in {@link OwnKeys}. Confined to its loop.
+ *
+ * <pre>
+ *   state    alive/ID  sessions/ID  next
+ *   live     yes       yes          its lease expires, or a client destroys it
+ *   ended    no        yes          its locks are given up, and then its record is deleted
+ *   gone     no        no
+ * </pre>
+ *
+ * An ended session can lock nothing more. Each further step may be repeated, so {@link
+ * SessionSweeper} finishes what a member that has died has begun.
  */
 final class Sessions {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
-
-  static final String ALIVE = Txns.OWN + "alive/";
-
-  /** Its revision is the index of all sessions. */
-  static final String LAST_CHANGE = Txns.OWN + "last-session";
-
-  /** With the id of a lease it is the name of a lock, which the expiry guard never holds. */
-  private static final String UNGUARDED = Txns.OWN + "lease/";
-
-  private static final String RECORDS = Txns.OWN + "sessions/";
-  private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
   private static final int LOCKS_PER_STEP = 32;
 
   /** Any user may create a session, and one without a TTL never ends by itself. */
   private static final int MAX_SESSIONS = 10_000;
 
-  /** A session with its owner: the user, and the namespace. */
-  record Session(JsonObject fields, String user, String namespace) {
-    static Session of(KeyValue record) {
-      JsonObject json = Txns.json(record);
-      JsonObject fields = ConsulDetails.object(json, "fields");
-      fields
-          .put("CreateIndex", record.getCreateRevision())
-          .put("ModifyIndex", record.getModRevision());
-      return new Session(
-          fields, ConsulDetails.text(json, "user"), ConsulDetails.text(json, "namespace"));
-    }
+  /** Some sessions; see {@link Answer} for the two numbers. */
+  record Listing(List<Session> sessions, long index, long revision) {
 
-    String id() {
-      return ConsulDetails.text(fields, "ID");
+    Listing filter(Predicate<Session> wanted) {
+      return new Listing(sessions.stream().filter(wanted).toList(), index, revision);
     }
   }
 
-  /** Some sessions; see {@link Answer}. */
-  record Listing(List<Session> sessions, long index, long revision) {}
-
   private final RegistryAccess registry;
-  private final Txns txns;
-  private final KvStore kv;
+  private final Transactions transactions;
+  private final KvWriter kv;
 
-  Sessions(RegistryAccess registry, Txns txns, KvStore kv) {
+  Sessions(RegistryAccess registry, KvWriter kv) {
     this.registry = registry;
-    this.txns = txns;
+    this.transactions = registry.store().transactions();
     this.kv = kv;
   }
 
-  static boolean isId(String text) {
-    return ID.matcher(text).matches();
+  Future<?> create(Requester root, Session session) {
+    return requireCapacity(root)
+        .compose(admitted -> grant(root, session.leaseSeconds()))
+        .compose(leaseId -> transactions.commit(root, creation(session, leaseId)));
   }
 
-  /** Creates a session; with a TTL of 0 it lasts until it is destroyed. */
-  Future<?> create(CallContext context, Session session, long ttlSeconds) {
-    JsonObject record =
-        JsonObject.of(
-            "fields", session.fields, "user", session.user, "namespace", session.namespace);
-    Future<Long> lease =
-        txns.read(context, true, get(RECORDS, true).setCountOnly(true))
-            .compose(
-                found -> {
-                  if (found.getResponses(0).getResponseRange().getCount() >= MAX_SESSIONS) {
-                    throw Exchange.error(
-                        Code.RESOURCE_EXHAUSTED, "there are " + MAX_SESSIONS + " sessions already");
-                  }
-                  return ttlSeconds == 0
-                      ? Future.succeededFuture(0L)
-                      : txns.grant(context, ttlSeconds);
-                });
-    return lease.compose(
-        id -> {
-          TxnRequest.Builder txn =
-              TxnRequest.newBuilder()
-                  .addSuccess(put(RECORDS + session.id(), utf8(record.encode()), 0))
-                  .addSuccess(put(ALIVE + session.id(), ByteString.EMPTY, id))
-                  .addSuccess(touch(LAST_CHANGE));
-          if (id != 0) {
-            txn.addSuccess(put(UNGUARDED + Long.toHexString(id), ByteString.EMPTY, id));
-          }
-          return txns.run(context, txn);
-        });
-  }
-
-  /** Lists one session, or all for an empty id. */
-  Future<Listing> list(CallContext context, String id, boolean stale) {
-    return txns.read(context, stale, get(RECORDS + id, id.isEmpty()), get(LAST_CHANGE))
+  private Future<?> requireCapacity(Requester root) {
+    Read all = Read.prefix(OwnKeys.SESSIONS).countOnly();
+    return transactions
+        .read(root, Consistency.LOCAL, all)
         .map(
-            found ->
-                new Listing(
-                    all(found, 0).stream().map(Session::of).toList(),
-                    one(found, 1).getModRevision(),
-                    found.getHeader().getRevision()));
-  }
-
-  /** Returns false if the session has ended. */
-  Future<Boolean> renew(CallContext context, String id) {
-    return txns.read(context, false, get(ALIVE + id))
-        .map(found -> one(found, 0))
-        .compose(
-            alive ->
-                alive.getLease() == 0
-                    ? Future.succeededFuture(exists(alive))
-                    : registry.registrar().renewLease(txns.asRoot(context), alive.getLease()));
-  }
-
-  /** Ends a session. From the first write on, it can lock nothing more. */
-  Future<?> destroy(CallContext context, String id) {
-    return txns.run(context, TxnRequest.newBuilder().addSuccess(delete(ALIVE + id, false)))
-        .compose(ended -> unlock(context, id))
-        .compose(
-            unlocked ->
-                txns.run(
-                    context,
-                    TxnRequest.newBuilder()
-                        .addSuccess(delete(RECORDS + id, false))
-                        .addSuccess(touch(LAST_CHANGE))));
-  }
-
-  /** Works in steps, each of which lasts if a later one fails. */
-  private Future<Void> unlock(CallContext context, String id) {
-    String held = KvStore.heldBy(id);
-    return txns.read(
-            context, false, get(RECORDS + id), get(held + "/", true).setLimit(LOCKS_PER_STEP))
-        .compose(
             found -> {
-              List<String> keys =
-                  all(found, 1).stream()
-                      .map(key -> key.getKey().substring(held.length()).toStringUtf8())
-                      .toList();
-              if (keys.isEmpty()) {
-                return Future.succeededFuture();
+              if (found.count(all) >= MAX_SESSIONS) {
+                throw Exchange.error(
+                    Code.RESOURCE_EXHAUSTED, "there are " + MAX_SESSIONS + " sessions already");
               }
-              TxnRequest.Builder forget = TxnRequest.newBuilder();
-              keys.forEach(key -> forget.addSuccess(delete(held + key, false)));
-              return abandon(context, id, Session.of(one(found, 0)).fields, keys)
-                  .compose(done -> txns.run(context, forget))
-                  .compose(done -> unlock(context, id));
+              return found;
             });
   }
 
-  private Future<?> abandon(CallContext context, String id, JsonObject fields, List<String> keys) {
-    boolean deleting = ConsulDetails.text(fields, "Behavior").equals("delete");
-    long delaySeconds = TimeUnit.NANOSECONDS.toSeconds(fields.getLong("LockDelay", 0L));
-    Future<Long> delay =
-        delaySeconds == 0 ? Future.succeededFuture(0L) : txns.grant(context, delaySeconds);
-    return delay.compose(
-        lease ->
-            Future.all(
-                keys.stream().map(key -> kv.abandon(context, key, id, deleting, lease)).toList()));
+  /** Returns the id of a new lease; for 0 seconds, the id 0 of no lease. */
+  private Future<Long> grant(Requester root, long seconds) {
+    return seconds == 0 ? Future.succeededFuture(0L) : transactions.grant(root, seconds);
   }
 
-  /** Ends the sessions whose leases have. For the leader. */
-  Future<?> sweep() {
-    CallContext root = registry.registrar().asRoot();
-    return txns.read(
-            root, true, get(RECORDS, true).setCountOnly(true), get(ALIVE, true).setCountOnly(true))
-        .compose(
-            counts ->
-                counts.getResponses(0).getResponseRange().getCount()
-                        == counts.getResponses(1).getResponseRange().getCount()
-                    ? Future.succeededFuture()
-                    : txns.read(root, false, get(RECORDS, true).setKeysOnly(true), get(ALIVE, true))
-                        .compose(this::destroyEnded));
-  }
-
-  /** One after the other, since very many may have ended together. */
-  private Future<Void> destroyEnded(TxnResponse found) {
-    Set<String> ended = new TreeSet<>();
-    all(found, 0)
-        .forEach(key -> ended.add(key.getKey().toStringUtf8().substring(RECORDS.length())));
-    all(found, 1)
-        .forEach(key -> ended.remove(key.getKey().toStringUtf8().substring(ALIVE.length())));
-    Promise<Void> done = Promise.promise();
-    destroyNext(ended.iterator(), done);
-    return done.future();
-  }
-
-  private void destroyNext(Iterator<String> ids, Promise<Void> done) {
-    if (ids.hasNext()) {
-      destroy(registry.registrar().asRoot(), ids.next())
-          .onFailure(cause -> LOG.debug("a session is not destroyed yet", cause))
-          .onComplete(one -> registry.loop().execute(() -> destroyNext(ids, done)));
-    } else {
-      done.complete();
+  private static Transaction creation(Session session, long leaseId) {
+    Transaction creation =
+        new Transaction()
+            .put(OwnKeys.session(session.id()), session.toRecord())
+            .put(OwnKeys.alive(session.id()), "", leaseId)
+            .touch(OwnKeys.LAST_SESSION);
+    if (leaseId != 0) {
+      creation.put(OwnKeys.unguardedLease(leaseId), "", leaseId);
     }
+    return creation;
+  }
+
+  /** Lists the session with an id, if there is one. */
+  Future<Listing> find(Requester root, String id, Consistency consistency) {
+    return list(root, Read.key(OwnKeys.session(id)), consistency);
+  }
+
+  Future<Listing> listAll(Requester root, Consistency consistency) {
+    return list(root, Read.prefix(OwnKeys.SESSIONS), consistency);
+  }
+
+  private Future<Listing> list(Requester root, Read records, Consistency consistency) {
+    Read mark = Read.key(OwnKeys.LAST_SESSION);
+    return transactions
+        .read(root, consistency, records, mark)
+        .map(
+            found ->
+                new Listing(
+                    found.all(records).stream().map(Session::of).toList(),
+                    found.one(mark).modRevision(),
+                    found.revision()));
+  }
+
+  /** Starts the time of a session again. Returns false if it has ended. */
+  Future<Boolean> renew(Requester root, String id) {
+    return readAlive(root, id)
+        .compose(
+            alive -> {
+              if (alive.leaseId() == 0) {
+                return Future.succeededFuture(alive.exists());
+              }
+              return registry.instances().renewLease(root, alive.leaseId());
+            });
+  }
+
+  private Future<StoredKey> readAlive(Requester root, String id) {
+    Read alive = Read.key(OwnKeys.alive(id));
+    return transactions.read(root, Consistency.LINEARIZABLE, alive).map(found -> found.one(alive));
+  }
+
+  /** Takes a session from any state to its end. */
+  Future<?> destroy(Requester root, String id) {
+    Transaction end = new Transaction().delete(OwnKeys.alive(id));
+    Transaction forget = new Transaction().delete(OwnKeys.session(id)).touch(OwnKeys.LAST_SESSION);
+    return transactions
+        .commit(root, end)
+        .compose(ended -> abandonLocks(root, id))
+        .compose(abandoned -> transactions.commit(root, forget));
+  }
+
+  /** Works in steps, each of which lasts if a later one fails. */
+  private Future<Void> abandonLocks(Requester root, String id) {
+    Read record = Read.key(OwnKeys.session(id));
+    Read held = Read.prefix(OwnKeys.held(id, "/")).limit(LOCKS_PER_STEP);
+    int keyStart = OwnKeys.held(id, "").length();
+    return transactions
+        .read(root, Consistency.LINEARIZABLE, record, held)
+        .compose(
+            found -> {
+              List<String> keys =
+                  found.all(held).stream().map(lock -> lock.key().substring(keyStart)).toList();
+              if (keys.isEmpty()) {
+                return Future.succeededFuture();
+              }
+              return abandon(root, Session.of(found.one(record)), keys)
+                  .compose(done -> abandonLocks(root, id));
+            });
+  }
+
+  private Future<?> abandon(Requester root, Session session, List<String> keys) {
+    Transaction forget = new Transaction();
+    keys.forEach(key -> forget.delete(OwnKeys.held(session.id(), key)));
+    return grant(root, TimeUnit.NANOSECONDS.toSeconds(session.lockDelayNs()))
+        .compose(
+            delayLeaseId ->
+                Future.all(
+                    keys.stream()
+                        .map(key -> kv.abandon(root, key, session, delayLeaseId))
+                        .toList()))
+        .compose(abandoned -> transactions.commit(root, forget));
+  }
+
+  /** Returns the ids of the sessions that have ended, and are not gone yet. */
+  Future<Set<String>> ended(Requester root) {
+    Read recordCount = Read.prefix(OwnKeys.SESSIONS).countOnly();
+    Read liveCount = Read.prefix(OwnKeys.ALIVE).countOnly();
+    Read records = Read.prefix(OwnKeys.SESSIONS).keysOnly();
+    Read live = Read.prefix(OwnKeys.ALIVE);
+    return transactions
+        .read(root, Consistency.LOCAL, recordCount, liveCount)
+        .compose(
+            counts -> {
+              if (counts.count(recordCount) == counts.count(liveCount)) {
+                return Future.succeededFuture(Set.of());
+              }
+              return transactions
+                  .read(root, Consistency.LINEARIZABLE, records, live)
+                  .map(found -> withoutLive(found, records, live));
+            });
+  }
+
+  private static Set<String> withoutLive(ReadResult found, Read records, Read live) {
+    Set<String> ids = new TreeSet<>();
+    found.all(records).forEach(key -> ids.add(key.key().substring(OwnKeys.SESSIONS.length())));
+    found.all(live).forEach(key -> ids.remove(key.key().substring(OwnKeys.ALIVE.length())));
+    return ids;
   }
 }

@@ -1,4 +1,19 @@
-/** Consul's HTTP API. Internal: applications only put the module on the class path. */
+/**
+ * Consul's HTTP API. No member is an agent: all state is replicated, and all members answer alike.
+ *
+ * <pre>
+ *   routes                   forms                                 state
+ *   AgentWrites, AgentReads  ServiceDefinition, CheckDefinition    the catalogue, with ConsulDetails
+ *   CatalogRoutes            ServiceEntry, Filter                  the catalogue
+ *   KvRoutes                 KvMeta                                OwnKeys: KvReader, KvWriter
+ *   SessionRoutes            Session                               OwnKeys: Sessions
+ * </pre>
+ *
+ * Reads with an index pass {@code IndexedReads}, which lets them wait in {@code BlockingQueries}.
+ * Each client loop has its own objects, and nothing here blocks.
+ *
+ * <p>Internal: applications only put the module on the class path.
+ */
 @NullMarked
 package io.mooring.dialect.consul;
 

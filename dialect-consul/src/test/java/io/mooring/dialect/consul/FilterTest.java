@@ -22,7 +22,7 @@ class FilterTest {
           """);
 
   private static boolean test(String filter) {
-    return Filter.parse(filter, ServiceEntry.SAMPLE.health()).test(PAY);
+    return Filter.parse(filter, ServiceEntry.SAMPLE.toHealthJson()).test(PAY);
   }
 
   @ParameterizedTest

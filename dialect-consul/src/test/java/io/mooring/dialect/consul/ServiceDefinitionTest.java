@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ServiceDefinitionTest {
 
-  private static final String SPRING =
+  static final String SPRING =
       """
       {"id":"pay/1","NAME":"pay","Port":8080,"Tags":["v1"],"Meta":{"secure":"true"},"Kind":null,
        "Weights":{"Passing":10,"Warning":1},"Connect":{"Native":false},
@@ -27,8 +27,8 @@ class ServiceDefinitionTest {
       """;
 
   private static ServiceDefinition parse(String json) {
-    return AgentWrites.checked(
-        () -> ServiceDefinition.ofAgent(new Fields(new JsonObject(json)), "10.0.0.7", "10.0.0.7"));
+    return ServiceDefinition.ofAgent(
+        JsonFields.ofBody(new JsonObject(json)), new ConsulDetails.Node("10.0.0.7", "10.0.0.7"));
   }
 
   @Test
@@ -36,7 +36,7 @@ class ServiceDefinitionTest {
     ServiceDefinition sent = parse(SPRING);
     HealthCheck http = sent.checks().get(0).check();
 
-    assertThat(sent.kept().nameIn(Namespace.DEFAULT).id()).isEqualTo("pay%2F1@10.0.0.7");
+    assertThat(sent.details().nameIn(Namespace.DEFAULT).id()).isEqualTo("pay%2F1@10.0.0.7");
     assertThat(sent.endpoint()).isEqualTo("https://10.0.0.7:8080");
     assertThat(sent.metadata()).containsEntry("tags", "v1").containsEntry("weight", "10");
     assertThat(http.id()).isEqualTo("service:pay/1:1");
@@ -63,7 +63,7 @@ class ServiceDefinitionTest {
         "'Address':'0.0.0.0' | Invalid service address",
         "'Address':'a/b' | Invalid service address",
         "'SocketPath':'/a' | no SocketPath",
-        "'Port':'80' | Port must be a number"
+        "'Port':'80' | Port must be a whole number"
       })
   void whatCannotBeDoneIsRefused(String field, String reason) {
     assertThatThrownBy(() -> parse(("{'Name':'a'," + field + "}").replace('\'', '"')))

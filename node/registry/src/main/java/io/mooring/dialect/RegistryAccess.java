@@ -270,6 +270,12 @@ public final class RegistryAccess {
     return again(earlier.reader());
   }
 
+  /** Returns what {@link #refresh refreshes} a reading, without keeping its view on the heap. */
+  public Supplier<Reading> refresher(Reading earlier) {
+    CatalogueService.Reader reader = earlier.reader();
+    return () -> again(reader);
+  }
+
   /**
    * Authenticates a caller, and reads the catalogue for it. Fails unless that is whole.
    *

@@ -54,7 +54,10 @@ class ConsulFormatsIT {
         }
       }
     }
-    assertThat(actual).containsExactlyElementsOf(expected);
+    for (int i = 0; i < Math.min(actual.size(), expected.size()); i++) {
+      assertThat(actual.get(i)).as("line %d", i + 1).isEqualTo(expected.get(i));
+    }
+    assertThat(actual).hasSameSizeAs(expected);
   }
 
   private List<String> run(ConsulClient consul, MooringClient client, String command) {

@@ -1,0 +1,187 @@
+package io.mooring.dialect.consul;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.store.Decision;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Writes, locks and deletes values of the KV, together with their {@link OwnKeys}. A result of
+ * false means that a condition of the caller does not hold. Confined to its loop.
+ *
+ * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder.
+ */
+final class KvWriter {
+
+  private static final String SUBJECT = "the key";
+
+  /** A value for a whole key of the store. Flags that are left out are 0 again. */
+  record Put(String key, ByteString value, long flags) {}
+
+  private final Transactions transactions;
+
+  KvWriter(Transactions transactions) {
+    this.transactions = transactions;
+  }
+
+  Future<Boolean> put(Requester root, Put put) {
+    return update(root, put.key(), current -> write(current, put, current.meta, new Transaction()));
+  }
+
+  /** Writes if the key has an index; for 0, if it is absent. */
+  Future<Boolean> putIfIndex(Requester root, Put put, long index) {
+    return update(
+        root,
+        put.key(),
+        current -> {
+          if (current.value.modRevision() != index) {
+            return Decision.done(false);
+          }
+          return write(current, put, current.meta, new Transaction().ifUnchanged(current.value));
+        });
+  }
+
+  /** Writes and locks, unless another session holds the key or its lock delay is running. */
+  Future<Boolean> acquire(Requester root, Put put, String sessionId) {
+    String key = put.key();
+    KeyReads reads = new KeyReads(key);
+    Read delay = Read.key(OwnKeys.delay(key));
+    Read alive = Read.key(OwnKeys.alive(sessionId));
+    return transactions.update(
+        root,
+        SUBJECT,
+        List.of(reads.value, reads.meta, delay, alive),
+        found -> {
+          if (!found.one(alive).exists()) {
+            throw Exchange.error(Code.INTERNAL, "invalid session \"" + sessionId + "\"");
+          }
+          Current current = reads.in(found);
+          boolean holdsAlready = current.meta.session().equals(sessionId);
+          if (!holdsAlready && (current.meta.isLocked() || found.one(delay).exists())) {
+            return Decision.done(false);
+          }
+          Transaction locking =
+              new Transaction()
+                  .ifUnchanged(found.one(alive))
+                  .ifUnchanged(found.one(delay))
+                  .touch(OwnKeys.held(sessionId, key));
+          return write(current, put, current.meta.lockedBy(sessionId), locking);
+        });
+  }
+
+  /** Writes and unlocks, if the session holds the key. No lock delay follows. */
+  Future<Boolean> release(Requester root, Put put, String sessionId) {
+    return update(
+        root,
+        put.key(),
+        current -> {
+          if (!current.meta.session().equals(sessionId)) {
+            return Decision.done(false);
+          }
+          Transaction unlocking = new Transaction().delete(OwnKeys.held(sessionId, put.key()));
+          return write(current, put, current.meta.unlocked(), unlocking);
+        });
+  }
+
+  /** Completes a transaction with the put. Writing what is there changes no index. */
+  private static Decision<Boolean> write(
+      Current current, Put put, KvMeta lock, Transaction transaction) {
+    KvMeta meta = lock.withFlags(put.flags());
+    boolean sameValue = current.value.exists() && current.value.value().equals(put.value());
+    if (sameValue && meta.equals(current.meta)) {
+      return Decision.done(true);
+    }
+    transaction.ifUnchanged(current.metaKey).put(put.key(), put.value());
+    return Decision.commit(meta.writeTo(transaction, put.key()).touch(OwnKeys.LAST_WRITE), true);
+  }
+
+  /** Deletes a key. As in Consul, that succeeds for an absent one. */
+  Future<Boolean> delete(Requester root, String key) {
+    return deleteIfPresent(root, key, new Transaction());
+  }
+
+  Future<Boolean> deleteIfIndex(Requester root, String key, long index) {
+    return deleteIfPresent(root, key, new Transaction().ifModRevision(key, index));
+  }
+
+  private Future<Boolean> deleteIfPresent(Requester root, String key, Transaction conditions) {
+    Transaction deletion = addDeletion(conditions, key).touch(OwnKeys.LAST_WRITE);
+    Transaction unlessAbsent =
+        new Transaction().ifAbsent(Keys.key(key)).otherwise(new Transaction().nested(deletion));
+    return transactions
+        .commit(root, unlessAbsent)
+        .map(result -> result.succeeded() || result.nestedSucceeded());
+  }
+
+  private static Transaction addDeletion(Transaction transaction, String key) {
+    return transaction.delete(key).delete(OwnKeys.meta(key)).nested(IndexMarks.forDeleteOf(key));
+  }
+
+  Future<Boolean> deletePrefix(Requester root, String prefix) {
+    Transaction deletion =
+        new Transaction().delete(Keys.prefix(prefix)).delete(Keys.prefix(OwnKeys.meta(prefix)));
+    IndexMarks.markEmptied(deletion, prefix).touch(OwnKeys.LAST_WRITE);
+    Transaction unlessAbsent = new Transaction().ifAbsent(Keys.prefix(prefix)).otherwise(deletion);
+    return transactions.commit(root, unlessAbsent).map(true);
+  }
+
+  /**
+   * Unlocks or deletes a key of a session that has ended, if the session still holds it.
+   *
+   * @param delayLeaseId the key cannot be locked until this lease expires; 0 for no delay
+   */
+  Future<Boolean> abandon(Requester root, String key, Session session, long delayLeaseId) {
+    return update(
+        root,
+        key,
+        current -> {
+          if (!current.meta.session().equals(session.id())) {
+            return Decision.done(false);
+          }
+          Transaction transaction = new Transaction().ifUnchanged(current.value);
+          switch (session.behavior()) {
+            case DELETE -> addDeletion(transaction, key);
+            case RELEASE -> {
+              transaction.put(key, current.value.value()); // raises the index of the key
+              current.meta.unlocked().writeTo(transaction, key);
+            }
+          }
+          if (delayLeaseId != 0) {
+            transaction.put(OwnKeys.delay(key), ByteString.EMPTY, delayLeaseId);
+          }
+          return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
+        });
+  }
+
+  private Future<Boolean> update(
+      Requester root, String key, Function<Current, Decision<Boolean>> decide) {
+    KeyReads reads = new KeyReads(key);
+    return transactions.update(
+        root, SUBJECT, List.of(reads.value, reads.meta), found -> decide.apply(reads.in(found)));
+  }
+
+  /** A key as an attempt has read it. */
+  private record Current(StoredKey value, StoredKey metaKey, KvMeta meta) {}
+
+  private record KeyReads(Read value, Read meta) {
+
+    KeyReads(String key) {
+      this(Read.key(key), Read.key(OwnKeys.meta(key)));
+    }
+
+    Current in(ReadResult found) {
+      StoredKey stored = found.one(value);
+      return new Current(stored, found.one(meta), KvMeta.of(stored, found.one(meta)));
+    }
+  }
+}

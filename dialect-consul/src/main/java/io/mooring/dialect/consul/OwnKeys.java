@@ -1,0 +1,92 @@
+package io.mooring.dialect.consul;
+
+import io.mooring.catalogue.Namespace;
+
+/**
+ * The keys of Consul's KV and sessions. A value is the plain value of {@code ROOT/consul/kv/NAME},
+ * where {@code ROOT} is that of its namespace; its two revisions are Consul's two indexes. All else
+ * is below {@code /mooring/consul/}, where {@code KEY} is the whole key of a value:
+ *
+ * <pre>
+ *   meta/KEY            flags, lock index and session, unless all are zero; see {@link KvMeta}
+ *   held/SESSION/KEY    the session has locked the key
+ *   delay/KEY           on a lease: the key cannot be locked
+ *   deleted/DIRECTORY/  a mark: its revision is that of the last delete in the directory
+ *   last-write          a mark: its revision is the index of whatever does not exist
+ *   last-direct-write   names the revision after which {@link DirectWrites} goes on marking
+ *   sessions/SESSION    the record of a {@link Session}
+ *   alive/SESSION       on the session's lease, if it has one: the session has not ended
+ *   lease/LEASE         on that lease: the name of a lock, which the expiry guard never holds
+ *   last-session        a mark: its revision is the index of all sessions
+ * </pre>
+ *
+ * Only root may use these, so transactions run as root, after the route has checked the caller's
+ * permission for the values. Members of earlier releases read and write them, too.
+ */
+final class OwnKeys {
+
+  private static final String OWN = "/mooring/consul/";
+  private static final String VALUES = "/consul/kv/";
+
+  // A whole key begins with a slash, so the prefixes to which one is appended have none.
+  static final String META = OWN + "meta";
+  static final String DELETED = OWN + "deleted";
+  private static final String DELAY = OWN + "delay";
+
+  static final String HELD = OWN + "held/";
+  static final String SESSIONS = OWN + "sessions/";
+  static final String ALIVE = OWN + "alive/";
+  static final String LAST_WRITE = OWN + "last-write";
+  static final String LAST_DIRECT_WRITE = OWN + "last-direct-write";
+  static final String LAST_SESSION = OWN + "last-session";
+
+  private OwnKeys() {}
+
+  /** Returns the directory of all values of a namespace. */
+  static String valuesOf(Namespace namespace) {
+    return namespace.root() + VALUES;
+  }
+
+  /** Returns whether a key of the store is a value, or a directory of values. */
+  static boolean isValue(String key) {
+    return key.startsWith(valuesOf(Namespace.ofKey(key)));
+  }
+
+  static String meta(String key) {
+    return META + key;
+  }
+
+  static String delay(String key) {
+    return DELAY + key;
+  }
+
+  static String deleteMark(String directory) {
+    return DELETED + directory;
+  }
+
+  static String held(String sessionId, String key) {
+    return HELD + sessionId + key;
+  }
+
+  static String session(String id) {
+    return SESSIONS + id;
+  }
+
+  static String alive(String sessionId) {
+    return ALIVE + sessionId;
+  }
+
+  static String unguardedLease(long leaseId) {
+    return OWN + "lease/" + Long.toHexString(leaseId);
+  }
+
+  /** Returns a key up to its last slash. A key that ends with one is its own directory. */
+  static String directoryOf(String key) {
+    return key.substring(0, key.lastIndexOf('/') + 1);
+  }
+
+  /** Returns the nearest directory that has more keys than those with a prefix. */
+  static String parentOf(String prefix) {
+    return directoryOf(prefix.substring(0, prefix.length() - 1));
+  }
+}

@@ -1,0 +1,167 @@
+package io.mooring.dialect.consul;
+
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * One of Consul's sessions, as a client defines it and as it is stored.
+ *
+ * @param lockDelayNs for how long its keys cannot be locked after its end, which gives a holder the
+ *     time to notice
+ * @param ttl as the client sent it; empty for a session that lasts until it is destroyed
+ * @param index the revision at which it was created; 0 before that
+ */
+record Session(
+    String id,
+    String name,
+    String node,
+    long lockDelayNs,
+    Behavior behavior,
+    String ttl,
+    List<String> nodeChecks,
+    Owner owner,
+    long index) {
+
+  private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  private static final long MIN_TTL_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long MAX_TTL_NS = TimeUnit.DAYS.toNanos(1);
+  private static final long DEFAULT_DELAY_NS = TimeUnit.SECONDS.toNanos(15);
+  private static final long MAX_DELAY_NS = TimeUnit.SECONDS.toNanos(60);
+
+  /** Consul takes a smaller number in {@code LockDelay} for seconds. */
+  private static final long MIN_DELAY_NS = 1_000;
+
+  /** What happens to the keys that a session holds when it ends. */
+  enum Behavior {
+    RELEASE,
+    DELETE;
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Who has created a session, and in which namespace.
+   *
+   * @param user empty while users are off
+   */
+  record Owner(String user, String namespace) {}
+
+  static boolean isId(String text) {
+    return ID.matcher(text).matches();
+  }
+
+  /**
+   * Reads the body of {@code session/create}.
+   *
+   * @param callerNode the node unless the body names one
+   */
+  static Session define(Fields body, String id, String callerNode, Owner owner) {
+    String ttl = ttlOf(body);
+    Behavior behavior = behaviorOf(body);
+    List<String> nodeChecks = nodeChecksOf(body);
+    return new Session(
+        id,
+        body.text("Name"),
+        body.text("Node", callerNode),
+        lockDelayNsOf(body),
+        behavior,
+        ttl,
+        nodeChecks,
+        owner,
+        0);
+  }
+
+  private static String ttlOf(Fields body) {
+    long ttlNs = body.durationNs("TTL");
+    if (ttlNs == 0) {
+      return "";
+    }
+    if (ttlNs < MIN_TTL_NS || ttlNs > MAX_TTL_NS) {
+      throw Exchange.invalid("Invalid Session TTL: it must be between [10s=24h0m0s]");
+    }
+    return body.text("TTL");
+  }
+
+  private static Behavior behaviorOf(Fields body) {
+    return switch (body.text("Behavior", "release")) {
+      case "release" -> Behavior.RELEASE;
+      case "delete" -> Behavior.DELETE;
+      default -> throw Exchange.invalid("Invalid Behavior setting: it must be release or delete");
+    };
+  }
+
+  /** Only the check of the node is allowed, which is Consul's default and always passes here. */
+  private static List<String> nodeChecksOf(Fields body) {
+    boolean onlyNodeCheck =
+        Stream.concat(body.texts("Checks").stream(), body.texts("NodeChecks").stream())
+            .allMatch(ServiceEntry.NODE_CHECK::equals);
+    if (body.isSet("ServiceChecks") || !onlyNodeCheck) {
+      throw Exchange.invalid("Mooring ties no session to a check; give it a TTL");
+    }
+    return body.has("NodeChecks") ? body.texts("NodeChecks") : List.of(ServiceEntry.NODE_CHECK);
+  }
+
+  private static long lockDelayNsOf(Fields body) {
+    if (!body.has("LockDelay")) {
+      return DEFAULT_DELAY_NS;
+    }
+    long sent = body.durationNs("LockDelay");
+    long delayNs = sent < MIN_DELAY_NS ? TimeUnit.SECONDS.toNanos(sent) : sent;
+    return Math.min(delayNs, MAX_DELAY_NS);
+  }
+
+  /** Reads the key {@link OwnKeys#session}. */
+  static Session of(StoredKey record) {
+    Fields stored = JsonFields.stored(record.json());
+    Fields fields = stored.object("fields");
+    boolean deletes = fields.text("Behavior").equals(Behavior.DELETE.word());
+    return new Session(
+        record.key().substring(OwnKeys.SESSIONS.length()),
+        fields.text("Name"),
+        fields.text("Node"),
+        fields.number("LockDelay", 0),
+        deletes ? Behavior.DELETE : Behavior.RELEASE,
+        fields.text("TTL"),
+        fields.texts("NodeChecks"),
+        new Owner(stored.text("user"), stored.text("namespace")),
+        record.createRevision());
+  }
+
+  /** Returns the value of its key. */
+  String toRecord() {
+    return JsonObject.of("fields", fields(), "user", owner.user(), "namespace", owner.namespace())
+        .encode();
+  }
+
+  /** Returns it as clients read it. A session never changes, so its indexes are equal. */
+  JsonObject toJson() {
+    return fields().put("CreateIndex", index).put("ModifyIndex", index);
+  }
+
+  private JsonObject fields() {
+    return new JsonObject()
+        .put("ID", id)
+        .put("Name", name)
+        .put("Node", node)
+        .put("LockDelay", lockDelayNs)
+        .put("Behavior", behavior.word())
+        .put("TTL", ttl)
+        .put("NodeChecks", new JsonArray(nodeChecks));
+  }
+
+  /** Returns the TTL of its lease, or 0. Consul waits twice the TTL, and clients rely on that. */
+  long leaseSeconds() {
+    Long ttlNs = ttl.isEmpty() ? null : Fields.parseDurationNs(ttl);
+    return ttlNs == null ? 0 : TimeUnit.NANOSECONDS.toSeconds(2 * ttlNs);
+  }
+}
