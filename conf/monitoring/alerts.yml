@@ -110,6 +110,25 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: the quota will be used up within a day on {{ $labels.instance }}'
           description: 'Is auto-compaction-retention set? Otherwise every version of every key is kept.'
+      # The console warns by the same rule. Writes are refused when about 128 MiB are left.
+      - alert: MooringDiskNearlyFull
+        expr: |
+          100 * mooring_disk_free_bytes{job=~".*(mooring|etcd).*"} / mooring_disk_size_bytes < 15
+            and mooring_disk_free_bytes < 10 * 1024 ^ 3
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: only {{ $value | humanize }}% of the disk is free on {{ $labels.instance }}'
+          description: 'When it is full, all members refuse writes. Remove other files from the disk, or enlarge it.'
+      - alert: MooringDiskFillsUp
+        expr: |
+          predict_linear(mooring_disk_free_bytes{job=~".*(mooring|etcd).*"}[1h], 4 * 3600) < 0
+            and mooring_disk_free_bytes / mooring_disk_size_bytes < 0.4
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: the disk will be full within four hours on {{ $labels.instance }}'
+          description: 'Then all members refuse writes. If the size of the store does not grow, another program fills the disk.'
       - alert: MooringLogSyncSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le)

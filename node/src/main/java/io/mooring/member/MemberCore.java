@@ -112,7 +112,7 @@ public final class MemberCore {
         storage.log().meter(),
         storage.engineEvents().writesNs(),
         storage.pins());
-    StoreMetrics.registerDisk(metrics, disk::freeBytes, disk::isNearlyFull);
+    StoreMetrics.registerDisk(metrics, disk);
     ApplyMetrics.register(metrics, apply);
     LeaseMetrics.registerApplied(metrics, apply);
   }

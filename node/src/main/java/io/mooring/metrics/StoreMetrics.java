@@ -1,5 +1,6 @@
 package io.mooring.metrics;
 
+import io.mooring.admission.DiskSpace;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
@@ -10,8 +11,6 @@ import io.mooring.log.LogMeter;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.read.StoreFigures;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
@@ -47,21 +46,21 @@ public final class StoreMetrics {
     metrics.counter("mooring_pins_broken_total", "Pins that timed out.", pins::brokenCount);
   }
 
-  /**
-   * Registers the free space of the disks.
-   *
-   * @param full whether so little is free that writes are refused
-   */
-  public static void registerDisk(Registrar metrics, LongSupplier freeBytes, BooleanSupplier full) {
+  /** Registers the free space of the disks. */
+  public static void registerDisk(Registrar metrics, DiskSpace disk) {
     metrics.gauge(
         "mooring_disk_free_bytes",
         "Free space of the disk of the log or of the engine, whichever has less.",
         () -> {
-          long bytes = freeBytes.getAsLong();
+          long bytes = disk.freeBytes();
           return bytes == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : bytes;
         });
     metrics.gauge(
-        "mooring_disk_full", "Whether a disk is nearly full.", () -> full.getAsBoolean() ? 1 : 0);
+        "mooring_disk_size_bytes",
+        "Size of the disk whose free space is reported; 0 if it is unknown.",
+        disk::totalBytes);
+    metrics.gauge(
+        "mooring_disk_full", "Whether a disk is nearly full.", () -> disk.isNearlyFull() ? 1 : 0);
   }
 
   /** Registers how large the store may grow, and how much of that it uses. */

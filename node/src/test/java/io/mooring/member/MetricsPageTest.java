@@ -142,6 +142,7 @@ class MetricsPageTest {
           "process_max_fds",
           "process_start_time_seconds",
           "mooring_disk_free_bytes",
+          "mooring_disk_size_bytes",
           "mooring_quota_used_bytes",
           "mooring_disk_full",
           "mooring_engine_backlog_entries",

@@ -71,6 +71,7 @@ public final class DiskSpace {
   private volatile boolean nearlyFull;
   private volatile boolean full;
   private volatile long freeBytes = Long.MAX_VALUE;
+  private volatile long totalBytes;
   private volatile long spareBytes;
 
   /** What a member has on its disks. The methods about the engine fail while it is being closed. */
@@ -170,6 +171,11 @@ public final class DiskSpace {
     return freeBytes;
   }
 
+  /** The size of the disk of {@link #freeBytes}; 0 when it is unknown. Any thread. */
+  public long totalBytes() {
+    return totalBytes;
+  }
+
   /**
    * By how much the engine's files may grow until its disk counts as full; {@link Long#MAX_VALUE}
    * when that is unknown. Any thread.
@@ -199,7 +205,9 @@ public final class DiskSpace {
             || isShort(log, 0, logFloorBytes(engine, log))
             || storage.logLacksSpace();
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
-    freeBytes = Math.min(knownFreeBytes(engine), knownFreeBytes(log));
+    Disk fuller = knownFreeBytes(engine) <= knownFreeBytes(log) ? engine : log;
+    totalBytes = fuller.totalBytes;
+    freeBytes = knownFreeBytes(fuller);
     boolean lacksSpace =
         nearlyFull && !replacing && !storage.isReplacingState() && !storage.isLearner();
     capacity.measured(

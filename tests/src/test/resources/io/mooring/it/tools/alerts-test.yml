@@ -51,6 +51,40 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringNoQuorum", alertstate="firing", severity="critical", job="mooring"}
             value: 1
+  - name: a small disk is nearly full, and a large one has gigabytes left
+    interval: 1m
+    input_series:
+      - series: mooring_disk_free_bytes{job="mooring", instance="a"}
+        values: 2.2e8x20
+      - series: mooring_disk_size_bytes{job="mooring", instance="a"}
+        values: 2e9x20
+      - series: mooring_disk_free_bytes{job="mooring", instance="b"}
+        values: 1e11x20
+      - series: mooring_disk_size_bytes{job="mooring", instance="b"}
+        values: 1e12x20
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"MooringDisk.*", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringDiskNearlyFull", alertstate="firing", severity="warning", job="mooring", instance="a"}
+            value: 1
+  - name: one disk fills quickly, and another slowly
+    interval: 1m
+    input_series:
+      - series: mooring_disk_free_bytes{job="mooring", instance="a"}
+        values: 3e10-2e8x30
+      - series: mooring_disk_size_bytes{job="mooring", instance="a"}
+        values: 1e11x30
+      - series: mooring_disk_free_bytes{job="mooring", instance="b"}
+        values: 3e10-1e7x30
+      - series: mooring_disk_size_bytes{job="mooring", instance="b"}
+        values: 1e11x30
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"MooringDisk.*", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringDiskFillsUp", alertstate="firing", severity="critical", job="mooring", instance="a"}
+            value: 1
   - name: the quota is nearly used by one member, and another has none
     interval: 1m
     input_series:
