@@ -184,6 +184,12 @@
 # megabytes of a file, days and number of old files to keep (0: all)
 #log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
 
+# file that gets a line for each change: who, what, when
+#audit-log:
+
+# also record leases and their keys, such as instances and locks
+#audit-log-leased-keys: false
+
 # log writes that take longer to apply, and reads that take longer to read
 #warning-apply-duration: 100ms
 

@@ -187,6 +187,12 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: {{ $value | humanize }}% of the heap is in use after collections on {{ $labels.instance }}'
           description: 'Give the member a larger heap: MOORING_JAVA_OPTS=-Xmx…'
+      - alert: MooringAuditLinesDropped
+        expr: increase(mooring_audit_dropped_lines_total{job=~".*(mooring|etcd).*"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: changes are missing in the audit log of {{ $labels.instance }}'
+          description: 'Its disk is full or too slow, or the file cannot be opened. The log of the member says which.'
       - alert: MooringFewFilesLeft
         expr: 100 * process_open_fds{job=~".*(mooring|etcd).*"} / process_max_fds{job=~".*(mooring|etcd).*"} > 80
         for: 10m

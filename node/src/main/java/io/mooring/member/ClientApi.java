@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
+import io.mooring.audit.Auditor;
 import io.mooring.auth.Logins;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.MemberInfo;
@@ -122,7 +123,8 @@ final class ClientApi {
       GrpcStats grpcStats,
       Logins logins,
       Catalogue catalogue,
-      @Nullable DnsServer dns) {
+      @Nullable DnsServer dns,
+      Auditor.@Nullable Log auditLog) {
     this.core = core;
     this.catalogue = catalogue;
     this.dns = dns;
@@ -141,7 +143,7 @@ final class ClientApi {
     traffic.sampleOn(background.loop());
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
-    this.services = factory(memory, logins, serviceStats);
+    this.services = factory(memory, logins, serviceStats, auditLog);
     this.administration = administration(logins);
     this.registry =
         new RegistryParts(core, catalogue, services, logins, () -> clusterParts().inquiries());
@@ -294,7 +296,11 @@ final class ClientApi {
         leases);
   }
 
-  private ServiceFactory factory(ServiceFactory.Memory memory, Logins logins, ServiceStats stats) {
+  private ServiceFactory factory(
+      ServiceFactory.Memory memory,
+      Logins logins,
+      ServiceStats stats,
+      Auditor.@Nullable Log auditLog) {
     ApplyDriver apply = core.apply();
     return new ServiceFactory(
         new ServiceFactory.Settings(
@@ -308,7 +314,8 @@ final class ClientApi {
         new ServiceFactory.Store(apply::view, apply::addEventSink, core.storage().pins(), readers),
         memory,
         logins.tokens(),
-        stats);
+        stats,
+        auditLog);
   }
 
   private ServiceFactory.Memory memory() {

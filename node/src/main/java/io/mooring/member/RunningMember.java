@@ -4,6 +4,8 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.PublishMember;
+import io.mooring.audit.AuditFile;
+import io.mooring.audit.Auditor;
 import io.mooring.auth.JwtKeys;
 import io.mooring.auth.Logins;
 import io.mooring.base.Check;
@@ -26,6 +28,7 @@ import io.mooring.member.bootstrap.TokenDiscovery;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.metrics.AuditMetrics;
 import io.mooring.metrics.DnsMetrics;
 import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.grpc.GrpcStats;
@@ -41,6 +44,7 @@ import io.mooring.registry.dns.LabelFile;
 import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -183,6 +187,7 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private void serve(@Nullable JwtKeys tokenKeys) {
+    Auditor.Log auditLog = openAuditLog();
     core.start();
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
@@ -196,7 +201,8 @@ public final class RunningMember implements AutoCloseable {
     Catalogue catalogue = newCatalogue();
     parts.push(new Part("closing the catalogue", catalogue::close));
     dns = config.dns().listen() == null ? null : startDns(catalogue);
-    ClientApi api = new ClientApi(core, background, readers, calls, logins, catalogue, dns);
+    ClientApi api =
+        new ClientApi(core, background, readers, calls, logins, catalogue, dns, auditLog);
     InternalListeners metrics =
         Futures.await(
             InternalListeners.start(
@@ -237,6 +243,17 @@ public final class RunningMember implements AutoCloseable {
 
   private void closeLater(String closing, Supplier<Future<?>> close) {
     parts.push(new Part(closing, () -> Futures.await(close.get(), closing)));
+  }
+
+  private Auditor.@Nullable Log openAuditLog() {
+    Path path = config.audit().file();
+    if (path == null) {
+      return null;
+    }
+    AuditFile file = AuditFile.open(path, System::currentTimeMillis, core.threadPrefix() + "audit");
+    parts.push(new Part("closing the audit log", file::close));
+    AuditMetrics.register(core.metrics(), file);
+    return new Auditor.Log(file, config.audit().leasedKeys());
   }
 
   private Catalogue newCatalogue() {

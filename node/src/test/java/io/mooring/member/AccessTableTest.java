@@ -17,14 +17,19 @@ import io.mooring.api.v3lockpb.V3Lock;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import io.mooring.testing.TestNode;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +45,14 @@ class AccessTableTest {
   private static final String DENIED = "etcdserver: permission denied";
   private static final String SILENCE = "no message";
   private static final Set<String> DENIALS = Set.of(EMPTY, BAD_TOKEN, DENIED);
+
+  /** A new RPC counts as one that changes something, until it is listed here. */
+  private static final Pattern CHANGES_NOTHING =
+      Pattern.compile(
+          "KV/Range(Stream)?|Watch/Watch|Lease/Lease(KeepAlive|TimeToLive|Leases)|Cluster/MemberList"
+              + "|Maintenance/(Status|Defragment|Hash|HashKV|Snapshot|Downgrade)"
+              + "|Auth/(AuthStatus|Authenticate|(User|Role)(Get|List))"
+              + "|Election/(Leader|Observe)|Health/.*");
 
   /** What a request needs, and thereby which callers are allowed. */
   private enum Need {
@@ -205,13 +218,7 @@ class AccessTableTest {
         assertThat(refusal(client, rpcs, row)).as("authentication is off, %s", row).isNull();
       }
       setUp(client, rpcs);
-      List<RawClient> callers =
-          List.of(
-              client,
-              client.as("AAAAAAAAAAAAAAAAAAAAAAAA.1"),
-              client.as(login(client, rpcs, "bob")),
-              client.as(login(client, rpcs, "ann")),
-              client.as(login(client, rpcs, "root")));
+      List<RawClient> callers = callers(client, rpcs);
       List<String> wrong = new ArrayList<>();
       for (Row row : TABLE) {
         List<@Nullable String> refusals = new ArrayList<>();
@@ -222,6 +229,93 @@ class AccessTableTest {
       }
       assertThat(wrong).isEmpty();
     }
+  }
+
+  /** The calls follow each other, so a put between two rows separates their lines. */
+  @Test
+  @Tag("long")
+  void eachChangingCallOfAUserLeavesOneLineInTheAuditLog() throws IOException {
+    Map<String, MethodDescriptor> rpcs = rpcs();
+    Path log = directory.resolve("audit.log");
+    String[] flags = {"--bcrypt-cost=4", "--audit-log=" + log, "--audit-log-leased-keys"};
+    try (TestNode node = TestNode.start(directory.resolve("data"), "memory", flags);
+        RawClient client = new RawClient(node.clientPort(), 10_000)) {
+      for (int lease : new int[] {3, 4, 9}) {
+        done(client, rpcs, "Lease/LeaseGrant", "TTL: 600 ID: " + lease);
+      }
+      done(client, rpcs, "Auth/UserAdd", "name: 'ann' password: 'p'");
+      done(client, rpcs, "Auth/RoleAdd", "name: 'anns'");
+      setUp(client, rpcs);
+      List<RawClient> callers = callers(client, rpcs);
+      RawClient root = callers.get(callers.size() - 1);
+      for (Row row : TABLE) {
+        done(root, rpcs, "KV/Put", "key: 'next row'");
+        callers.forEach(caller -> call(caller, rpcs, row));
+      }
+    }
+    List<List<JsonObject>> linesOfRows = new ArrayList<>();
+    for (String line : Files.readAllLines(log)) {
+      if (line.contains("next row")) {
+        linesOfRows.add(new ArrayList<>());
+      } else if (!linesOfRows.isEmpty()) {
+        linesOfRows.get(linesOfRows.size() - 1).add(new JsonObject(line));
+      }
+    }
+    assertThat(linesOfRows).hasSameSizeAs(TABLE);
+    for (int i = 0; i < TABLE.size(); i++) {
+      assertLines(TABLE.get(i), linesOfRows.get(i));
+    }
+  }
+
+  private static void assertLines(Row row, List<JsonObject> lines) {
+    List<String> users = List.of("bob", "ann", "root");
+    List<String> denied =
+        users.stream()
+            .filter(user -> row.need().refusals.get(2 + users.indexOf(user)) != null)
+            .toList();
+    List<String> permitted = users.stream().filter(user -> !denied.contains(user)).toList();
+    List<String> authors =
+        switch (row.rpc()) {
+          // Where they are permitted, these rows find nothing to change.
+          case "KV/DeleteRange", "Election/Proclaim", "Election/Resign" -> denied;
+          case "KV/Txn" -> {
+            if (row.request().startsWith("failure")) {
+              yield denied;
+            }
+            yield row.request().contains("request_put") ? users : List.of();
+          }
+          // The first who may unlock leaves nothing for the next.
+          case "Lock/Unlock" -> users.subList(0, denied.size() + 1);
+          // These read before they write, and are denied there.
+          case "Lock/Lock", "Election/Campaign" -> permitted;
+          case "Maintenance/Alarm" -> row.request().isEmpty() ? List.of() : users;
+          default -> CHANGES_NOTHING.matcher(row.rpc()).matches() ? List.of() : users;
+        };
+    if (row.rpc().equals("Election/Proclaim")) {
+      // Without a lease it first grants one, as in etcd, which is a change of its own.
+      assertThat(lines.removeIf(line -> line.getString("action").equals("lease-grant"))).isTrue();
+    }
+    assertThat(lines.stream().map(line -> line.getString("user")).toList())
+        .as("%s: %s", row, lines)
+        .isEqualTo(authors);
+    for (JsonObject line : lines) {
+      assertThat(line.getMap())
+          .containsEntry("call", row.rpc())
+          .containsEntry("address", "127.0.0.1");
+      assertThat(DENIED.equals(line.getString("error")))
+          .as("%s", line)
+          .isEqualTo(denied.contains(line.getString("user")));
+    }
+  }
+
+  /** In the order of {@link Need#refusals}. */
+  private static List<RawClient> callers(RawClient client, Map<String, MethodDescriptor> rpcs) {
+    return List.of(
+        client,
+        client.as("AAAAAAAAAAAAAAAAAAAAAAAA.1"),
+        client.as(login(client, rpcs, "bob")),
+        client.as(login(client, rpcs, "ann")),
+        client.as(login(client, rpcs, "root")));
   }
 
   private static void setUp(RawClient client, Map<String, MethodDescriptor> rpcs) {

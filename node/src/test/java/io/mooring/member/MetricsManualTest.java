@@ -46,7 +46,8 @@ class MetricsManualTest {
       # Metrics
 
       [monitoring.md](monitoring.md) shows how to collect them. Labels stand in braces. A metric
-      appears once it has a series: those of peers in a cluster, those of DNS with `--listen-dns`.
+      appears once it has a series: those of peers in a cluster, those of DNS with `--listen-dns`,
+      those of the audit log with `--audit-log`.
       The Prometheus library adds `jvm_*` and `process_*`.
 
       `mvn -Dfast verify -Dtest=MetricsManualTest -Dmetrics.rewrite=true` writes this page.
@@ -98,6 +99,7 @@ class MetricsManualTest {
                 "--metrics=extensive",
                 "--listen-dns=127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0",
+                "--audit-log=" + directory.resolve("audit.log"),
                 "--auto-tls");
         RawClient client = new RawClient(node.clientPort())) {
       MemberAddRequest.Builder add = MemberAddRequest.newBuilder().setIsLearner(true);

@@ -58,7 +58,7 @@ final class ImportRules {
       service
       catalogue.control
       catalogue.store
-      diagnostics   service.inquiry   service.leader   service.local
+      audit   diagnostics   service.inquiry   service.leader   service.local
       service.call
       admission   auth   backup   background   watch
       catalogue

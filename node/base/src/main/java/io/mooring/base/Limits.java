@@ -350,5 +350,8 @@ public final class Limits {
   /** Services without an instance that keep their labels. */
   public static final int DNS_ABSENT_SERVICES = 10_000;
 
+  /** Lines that wait for the disk of the audit log. Further ones are dropped and counted. */
+  public static final long AUDIT_QUEUE_BYTES = 4L << 20;
+
   private Limits() {}
 }

@@ -2,6 +2,8 @@ package io.mooring.console;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.audit.Auditor;
+import io.mooring.audit.Changes;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
@@ -9,6 +11,7 @@ import io.mooring.service.MaintenanceService;
 import io.mooring.service.inquiry.Inquiries;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import java.util.function.Supplier;
 
 /**
  * The route that moves the leader. Only the leader serves etcd's MoveLeader, so this member passes
@@ -56,9 +59,15 @@ final class LeaderRoutes {
     if (leaderId == 0) {
       throw EtcdError.NO_LEADER.exception();
     }
-    return parts
-        .cluster()
-        .inquiries()
-        .ask(call.context(), leaderId, TOPIC, new JsonObject().put("to", to));
+    Supplier<Future<JsonObject>> ask =
+        () ->
+            parts
+                .cluster()
+                .inquiries()
+                .ask(call.context(), leaderId, TOPIC, JsonObject.of("to", to));
+    Auditor auditor = parts.services().auditor();
+    return auditor == null
+        ? ask.get()
+        : auditor.administer(call.context(), Changes.ofMember("move-leader", to), ask);
   }
 }

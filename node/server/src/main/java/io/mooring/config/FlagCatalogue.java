@@ -287,6 +287,12 @@ public final class FlagCatalogue {
         Kind.TEXT,
         LogRotation.DEFAULT,
         "megabytes of a file, days and number of old files to keep (0: all)");
+    honoured("audit-log", Kind.TEXT, "", "file that gets a line for each change: who, what, when");
+    honoured(
+        "audit-log-leased-keys",
+        Kind.SWITCH,
+        "false",
+        "also record leases and their keys, such as instances and locks");
     honoured(
         "warning-apply-duration",
         Kind.DURATION,

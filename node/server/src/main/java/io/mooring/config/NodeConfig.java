@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param http the JSON gateway, the console, and what browsers may do
  * @param auth passwords and tokens of users
  * @param logs log output and metrics
+ * @param audit the audit log
  * @param tls certificates, and which ones of others are accepted
  * @param disk where the log is, and whether it is synced
  * @param dns the DNS server
@@ -53,6 +54,7 @@ public record NodeConfig(
     Http http,
     Auth auth,
     Logs logs,
+    Audit audit,
     TlsSettings tls,
     Disk disk,
     DnsSettings dns,
@@ -87,6 +89,7 @@ public record NodeConfig(
         Http.read(settings),
         AuthSettings.read(settings),
         LogSettings.read(settings),
+        Audit.read(settings),
         TlsSettings.read(settings, dataDir, urls, dialects),
         Disk.read(settings, engines),
         DnsSettings.read(settings),
@@ -204,6 +207,7 @@ public record NodeConfig(
         http,
         auth,
         logs,
+        audit,
         tls,
         disk,
         dns,
@@ -487,6 +491,25 @@ public record NodeConfig(
    */
   public record Jwt(
       String algorithm, @Nullable Path publicKey, @Nullable Path privateKey, long ttlNs) {}
+
+  /**
+   * The audit log.
+   *
+   * @param file null for none
+   * @param leasedKeys whether leases, and puts with a lease, are recorded
+   */
+  public record Audit(@Nullable Path file, boolean leasedKeys) {
+
+    static Audit read(Settings settings) {
+      Setting log = settings.get("audit-log");
+      Path file = log.path(log.text());
+      Setting leasedKeys = settings.get("audit-log-leased-keys");
+      if (file == null && leasedKeys.isTrue()) {
+        leasedKeys.warn("has no effect without audit-log");
+      }
+      return new Audit(file, leasedKeys.isTrue());
+    }
+  }
 
   /**
    * Log output and metrics.

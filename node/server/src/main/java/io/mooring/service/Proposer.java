@@ -5,6 +5,7 @@ import io.mooring.admission.Admission;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
+import io.mooring.audit.Auditor;
 import io.mooring.base.Check;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.Outcome;
@@ -41,8 +42,13 @@ public final class Proposer {
   private final ServiceStats stats;
   private final ReplyBudget budget;
   private final Admission admission;
+  private final @Nullable Auditor auditor;
 
-  /** Creates the proposer of a client loop; the budget and the stats are shared by all loops. */
+  /**
+   * Creates the proposer of a client loop; the budget and the stats are shared by all loops.
+   *
+   * @param auditor null without an audit log
+   */
   public Proposer(
       Consensus consensus,
       AccessControl access,
@@ -50,7 +56,9 @@ public final class Proposer {
       ServiceLimits limits,
       ServiceStats stats,
       ReplyBudget budget,
-      Admission admission) {
+      Admission admission,
+      @Nullable Auditor auditor) {
+    this.auditor = auditor;
     this.admission = admission;
     this.consensus = consensus;
     this.access = access;
@@ -100,7 +108,12 @@ public final class Proposer {
     }
     stats.proposalBegan();
     Write write = new Write(context, built);
-    return admission.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
+    Future<Outcome> outcome =
+        admission.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
+    if (auditor != null) {
+      auditor.proposed(context, built, outcome);
+    }
+    return outcome;
   }
 
   /** A write under way: measures it, and turns its result into that of the request. */

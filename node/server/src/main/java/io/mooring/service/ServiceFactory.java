@@ -4,6 +4,7 @@ import io.mooring.admission.Admission;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.EventSink;
+import io.mooring.audit.Auditor;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.Tokens;
 import io.mooring.backup.StoreScans;
@@ -102,7 +103,12 @@ public final class ServiceFactory {
       LongSupplier unixSeconds) {}
 
   /** The services for keys and leases of one loop, and the parts that the others share. */
-  public record Core(AccessControl access, Proposer proposer, KvService kv, LeaseService lease) {}
+  public record Core(
+      AccessControl access,
+      Proposer proposer,
+      KvService kv,
+      LeaseService lease,
+      @Nullable Auditor auditor) {}
 
   /** All services of one loop, and their way to the state. */
   public record Services(
@@ -115,7 +121,8 @@ public final class ServiceFactory {
       MaintenanceService maintenance,
       ClusterService cluster,
       AuthService auth,
-      HealthService health) {}
+      HealthService health,
+      @Nullable Auditor auditor) {}
 
   private final Settings settings;
   private final MemberInfo member;
@@ -125,8 +132,20 @@ public final class ServiceFactory {
   private final Memory memory;
   private final Tokens tokens;
   private final ServiceStats stats;
+  private final Auditor.@Nullable Log auditLog;
   private final HeaderWriter headers;
   private final LeaderRouter leaderRouter;
+
+  /** Creates the factory of a member without an audit log. */
+  public ServiceFactory(
+      Settings settings,
+      Cluster cluster,
+      Store store,
+      Memory memory,
+      Tokens tokens,
+      ServiceStats stats) {
+    this(settings, cluster, store, memory, tokens, stats, null);
+  }
 
   /** Creates the factory of a member. */
   public ServiceFactory(
@@ -135,7 +154,9 @@ public final class ServiceFactory {
       Store store,
       Memory memory,
       Tokens tokens,
-      ServiceStats stats) {
+      ServiceStats stats,
+      Auditor.@Nullable Log auditLog) {
+    this.auditLog = auditLog;
     this.settings = settings;
     this.member = settings.member();
     this.cluster = cluster;
@@ -167,7 +188,8 @@ public final class ServiceFactory {
         maintenanceService(core, administration),
         clusterService(core, administration),
         new AuthService(consensus, access, proposer, administration.passwords(), tokens),
-        new HealthService());
+        new HealthService(),
+        core.auditor());
   }
 
   /** Creates the services for keys and leases of a loop. */
@@ -176,9 +198,17 @@ public final class ServiceFactory {
     LeaseReader leases = new LeaseReader(loop, store.readers());
     AccessControl access = new AccessControl(consensus, tokens, leases);
     Admission admission = new Admission(cluster.admission(), ~seed);
+    Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access);
     Proposer proposer =
         new Proposer(
-            consensus, access, headers, settings.limits(), stats, memory.replies(), admission);
+            consensus,
+            access,
+            headers,
+            settings.limits(),
+            stats,
+            memory.replies(),
+            admission,
+            auditor);
     return new Core(
         access,
         proposer,
@@ -190,7 +220,8 @@ public final class ServiceFactory {
             admission,
             leaseClient(loop),
             leases,
-            new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))));
+            new LeaseService.Grants(settings.minTtlSeconds(), new Random(seed))),
+        auditor);
   }
 
   /** Creates the service Maintenance alone. */

@@ -17,6 +17,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.service.ClusterService;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.Origin;
 import io.vertx.core.Future;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -107,6 +108,7 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
         Credentials credentials =
             Credentials.of(new Caller(promote.getUser(), promote.getAuthRevision()));
         CallContext context = new CallContext(loop, deadlineNs, credentials, false);
+        context.setOrigin(Origin.FORWARDED);
         yield leader
             .cluster
             .promoteHere(context, promote.getRequest())

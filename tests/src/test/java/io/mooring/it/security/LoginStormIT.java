@@ -138,7 +138,8 @@ class LoginStormIT {
                     new ClusterCapacity(1, ClusterCapacity.UNLIMITED, accounts.consensus::view),
                     SpaceQuota.NONE,
                     () -> false),
-                1));
+                1),
+            null);
     return new AuthService(accounts.consensus, access, proposer, passwords, tokens);
   }
 }

@@ -85,6 +85,19 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringDiskFillsUp", alertstate="firing", severity="critical", job="mooring", instance="a"}
             value: 1
+  - name: one audit log drops lines, and another did long ago
+    interval: 1m
+    input_series:
+      - series: mooring_audit_dropped_lines_total{job="mooring", instance="a"}
+        values: 0x15 3x5
+      - series: mooring_audit_dropped_lines_total{job="mooring", instance="b"}
+        values: 0 3x20
+    promql_expr_test:
+      - expr: ALERTS{alertname="MooringAuditLinesDropped", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringAuditLinesDropped", alertstate="firing", severity="warning", job="mooring", instance="a"}
+            value: 1
   - name: the quota is nearly used by one member, and another has none
     interval: 1m
     input_series:

@@ -36,13 +36,16 @@ public final class Requester {
     return withDeadline(context.loop().nowNs() + timeoutNs);
   }
 
-  /** Returns these credentials with the deadline of another requester. */
+  /**
+   * Returns these credentials with the deadline of another requester. The audit log names that one
+   * as the author of the writes.
+   */
   public Requester withDeadlineOf(Requester other) {
-    return withDeadline(other.context.deadlineNs());
+    return of(other.context.derive(other.context.deadlineNs(), context.credentials()));
   }
 
   private Requester withDeadline(long deadlineNs) {
-    return of(new CallContext(context.loop(), deadlineNs, context.credentials(), false));
+    return of(context.derive(deadlineNs, context.credentials()));
   }
 
   /** Returns the form in which the services of the member take it. */

@@ -9,6 +9,7 @@ import io.mooring.net.grpc.StatusMapper;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.Origin;
 import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -70,7 +71,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
   }
 
   /** One request on its way through the steps. */
-  final class Call {
+  final class Call implements Origin {
     final RoutingContext routing;
     final String path;
     final RouteTable.@Nullable Route route;
@@ -117,6 +118,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     private Future<HttpReply> serve(Credentials credentials) {
       CallContext caller = new CallContext(parts.loop, deadlineNs, credentials, false);
+      caller.setOrigin(this);
       context = caller;
       RouteTable.Route found = route;
       if (found == null) {
@@ -139,6 +141,21 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         return Future.failedFuture(EtcdError.DEADLINE_EXCEEDED.exception());
       }
       return body == null ? Future.succeededFuture() : body.read();
+    }
+
+    @Override
+    public String callName() {
+      return request.method().name() + " " + (route == null ? "" : route.pattern());
+    }
+
+    @Override
+    public String clientAddress() {
+      return Origin.addressOf(request.remoteAddress());
+    }
+
+    @Override
+    public Credentials credentials() {
+      return context == null ? Credentials.NONE : context.credentials();
     }
 
     /** See {@link Exchange#hold}. */

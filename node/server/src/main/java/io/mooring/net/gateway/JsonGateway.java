@@ -11,6 +11,7 @@ import io.mooring.net.tls.CertificateUser;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -95,17 +96,20 @@ public final class JsonGateway {
     } else if (metadata.token() == null && reliesOnCertificate(request, route)) {
       refuse(request, 400, CERTIFICATE_IGNORED);
     } else if (webSocket) {
+      SocketAddress client = request.remoteAddress();
       request
           .toWebSocket()
           .onSuccess(
               socket ->
-                  new JsonTransport(calls, route, metadata, new WebSocketChannel(socket)).start())
+                  new JsonTransport(calls, route, metadata, new WebSocketChannel(socket), client)
+                      .start())
           .onFailure(cause -> LOG.debug("a WebSocket could not be opened", cause));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
         && bodyBytes(request) > maxTextBytes) {
       refuse(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
     } else {
-      new JsonTransport(calls, route, metadata, new HttpChannel(request)).start();
+      new JsonTransport(calls, route, metadata, new HttpChannel(request), request.remoteAddress())
+          .start();
     }
   }
 

@@ -13,9 +13,11 @@ import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.CallTransport;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.Origin;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,7 @@ final class JsonTransport implements CallTransport {
 
   private final Route route;
   private final TextChannel channel;
+  private final @Nullable SocketAddress client;
   private final int maxMessageBytes;
   private final Call<?> call;
 
@@ -84,7 +87,13 @@ final class JsonTransport implements CallTransport {
   private boolean refused;
 
   /** Creates the transport of a new call, and the call. */
-  JsonTransport(CallDispatcher calls, Route route, CallMetadata metadata, TextChannel channel) {
+  JsonTransport(
+      CallDispatcher calls,
+      Route route,
+      CallMetadata metadata,
+      TextChannel channel,
+      @Nullable SocketAddress client) {
+    this.client = client;
     this.route = route;
     this.channel = channel;
     this.maxMessageBytes = calls.maxMessageBytes();
@@ -99,6 +108,11 @@ final class JsonTransport implements CallTransport {
   /** Returns the longest text of a message. Base64 takes a third more than the bytes. */
   static int maxTextBytes(CallDispatcher calls) {
     return Math.toIntExact(Math.min(Integer.MAX_VALUE, 2L * calls.maxMessageBytes()));
+  }
+
+  @Override
+  public String clientAddress() {
+    return Origin.addressOf(client);
   }
 
   /** Starts the call. */

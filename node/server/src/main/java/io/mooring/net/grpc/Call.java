@@ -8,6 +8,8 @@ import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import io.mooring.service.call.Origin;
 import io.vertx.core.Future;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.function.Supplier;
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <Q> the request message
  */
-public abstract class Call<Q extends MessageLite> {
+public abstract class Call<Q extends MessageLite> implements Origin {
 
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
 
@@ -64,6 +66,22 @@ public abstract class Call<Q extends MessageLite> {
     this.stats = calls.stats().method(route.method());
   }
 
+  @Override
+  public final String callName() {
+    GrpcMethod method = route.method();
+    return method.service().substring(method.service().lastIndexOf('.') + 1) + "/" + method.name();
+  }
+
+  @Override
+  public final String clientAddress() {
+    return transport.clientAddress();
+  }
+
+  @Override
+  public final Credentials credentials() {
+    return context.credentials();
+  }
+
   /** Called once before the first message, when {@link #refusal} is settled. */
   abstract void onStart();
 
@@ -87,6 +105,7 @@ public abstract class Call<Q extends MessageLite> {
    * requests. The call may end before this returns.
    */
   public final void start() {
+    context.setOrigin(this);
     stats.callStarted();
     if (calls.stats().timed()) {
       beganNs = calls.loop().nowNs();

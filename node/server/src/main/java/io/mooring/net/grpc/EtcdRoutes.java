@@ -52,6 +52,9 @@ import io.mooring.api.v3electionpb.ProclaimRequest;
 import io.mooring.api.v3electionpb.ResignRequest;
 import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.UnlockRequest;
+import io.mooring.audit.Auditor;
+import io.mooring.audit.Changes;
+import io.mooring.net.grpc.GrpcRoutes.UnaryMethod;
 import io.mooring.service.AuthService;
 import io.mooring.service.ClusterService;
 import io.mooring.service.ElectionService;
@@ -62,7 +65,10 @@ import io.mooring.service.LockService;
 import io.mooring.service.MaintenanceService;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.WatchService;
+import io.vertx.core.json.JsonObject;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Routes the RPCs of etcd's API to the methods of the services. */
 public final class EtcdRoutes {
@@ -76,9 +82,9 @@ public final class EtcdRoutes {
     lease(routes, services.lease());
     lock(routes, services.lock());
     election(routes, services.election());
-    maintenance(routes, services.maintenance());
-    cluster(routes, services.cluster());
-    auth(routes, services.auth());
+    maintenance(routes, services.maintenance(), services.auditor());
+    cluster(routes, services.cluster(), services.auditor());
+    auth(routes, services.auth(), services.auditor());
     health(routes, services.health());
   }
 
@@ -106,7 +112,8 @@ public final class EtcdRoutes {
         .unary(service + "LeaseLeases", LeaseLeasesRequest.parser(), lease::leases);
   }
 
-  private static void maintenance(GrpcRoutes routes, MaintenanceService maintenance) {
+  private static void maintenance(
+      GrpcRoutes routes, MaintenanceService maintenance, @Nullable Auditor auditor) {
     routes
         .unary("/etcdserverpb.Maintenance/Status", StatusRequest.parser(), maintenance::status)
         .unary("/etcdserverpb.Maintenance/Alarm", AlarmRequest.parser(), maintenance::alarm)
@@ -125,28 +132,56 @@ public final class EtcdRoutes {
         .unary(
             "/etcdserverpb.Maintenance/MoveLeader",
             MoveLeaderRequest.parser(),
-            maintenance::moveLeader);
+            audited(
+                auditor,
+                maintenance::moveLeader,
+                move -> Changes.ofMember("move-leader", move.getTargetID())));
   }
 
-  private static void cluster(GrpcRoutes routes, ClusterService cluster) {
+  private static void cluster(
+      GrpcRoutes routes, ClusterService cluster, @Nullable Auditor auditor) {
     String service = "/etcdserverpb.Cluster/";
     routes
-        .unary(service + "MemberAdd", MemberAddRequest.parser(), cluster::memberAdd)
-        .unary(service + "MemberRemove", MemberRemoveRequest.parser(), cluster::memberRemove)
+        .unary(
+            service + "MemberAdd",
+            MemberAddRequest.parser(),
+            audited(
+                auditor,
+                cluster::memberAdd,
+                add -> Changes.ofNewMember(add.getPeerURLsList(), add.getIsLearner())))
+        .unary(
+            service + "MemberRemove",
+            MemberRemoveRequest.parser(),
+            audited(
+                auditor,
+                cluster::memberRemove,
+                remove -> Changes.ofMember("member-remove", remove.getID())))
         .unary(service + "MemberUpdate", MemberUpdateRequest.parser(), cluster::memberUpdate)
         .unary(service + "MemberList", MemberListRequest.parser(), cluster::memberList)
-        .unary(service + "MemberPromote", MemberPromoteRequest.parser(), cluster::memberPromote);
+        .unary(
+            service + "MemberPromote",
+            MemberPromoteRequest.parser(),
+            audited(
+                auditor,
+                cluster::memberPromote,
+                promote -> Changes.ofMember("member-promote", promote.getID())));
   }
 
-  private static void auth(GrpcRoutes routes, AuthService auth) {
+  private static void auth(GrpcRoutes routes, AuthService auth, @Nullable Auditor auditor) {
     String service = "/etcdserverpb.Auth/";
     routes
         .unary(service + "Authenticate", AuthenticateRequest.parser(), auth::authenticate)
-        .unary(service + "UserAdd", AuthUserAddRequest.parser(), auth::userAdd)
+        .unary(
+            service + "UserAdd",
+            AuthUserAddRequest.parser(),
+            audited(auditor, auth::userAdd, add -> Changes.ofUser("user-add", add.getName())))
         .unary(
             service + "UserChangePassword",
             AuthUserChangePasswordRequest.parser(),
-            auth::userChangePassword);
+            audited(
+                auditor,
+                auth::userChangePassword,
+                change -> Changes.ofUser("user-passwd", change.getName())));
     replicated(
         routes, auth, "AuthEnable", AuthEnableRequest.parser(), AuthCommand.Builder::setEnable);
     replicated(
@@ -212,6 +247,16 @@ public final class EtcdRoutes {
         parser,
         (context, request) ->
             auth.propose(context, toCommand.apply(AuthCommand.newBuilder(), request)));
+  }
+
+  /** Wraps a method that may end without a proposal, which is where the audit log is written. */
+  private static <Q> UnaryMethod<Q> audited(
+      @Nullable Auditor auditor, UnaryMethod<Q> method, Function<Q, JsonObject> change) {
+    if (auditor == null) {
+      return method;
+    }
+    return (context, request) ->
+        auditor.administer(context, change.apply(request), () -> method.call(context, request));
   }
 
   private static void lock(GrpcRoutes routes, LockService lock) {

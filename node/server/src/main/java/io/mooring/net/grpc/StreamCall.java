@@ -161,9 +161,4 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
       transport().resumeRequests();
     }
   }
-
-  @Override
-  public String clientAddress() {
-    return transport().clientAddress();
-  }
 }

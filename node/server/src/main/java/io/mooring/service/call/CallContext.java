@@ -1,6 +1,7 @@
 package io.mooring.service.call;
 
 import io.mooring.eventloop.Loop;
+import org.jspecify.annotations.Nullable;
 
 /** What a service knows about a call besides its message. */
 public sealed class CallContext {
@@ -14,6 +15,7 @@ public sealed class CallContext {
   private final boolean requireLeader;
   private final boolean background;
   private volatile boolean abandoned;
+  private @Nullable Origin origin;
 
   /** Creates the context of a call that has just arrived. */
   public CallContext(Loop loop, long deadlineNs, Credentials credentials, boolean requireLeader) {
@@ -66,6 +68,26 @@ public sealed class CallContext {
     return background;
   }
 
+  /** The client's call that has caused this request; null for the member's own work. */
+  public final @Nullable Origin origin() {
+    return origin;
+  }
+
+  /** Sets the {@link #origin}, before the context is passed to a service. */
+  public final void setOrigin(Origin call) {
+    origin = call;
+  }
+
+  /**
+   * Returns the context of a request with the same {@link #origin}, which goes on if this call is
+   * abandoned.
+   */
+  public final CallContext derive(long otherDeadlineNs, Credentials as) {
+    CallContext derived = new CallContext(loop, otherDeadlineNs, as, false);
+    derived.origin = origin;
+    return derived;
+  }
+
   /**
    * Marks the call as closed without a result: it was cancelled, has lost its connection, has
    * passed its deadline or has failed. Its writes that have not left this member are dropped.
@@ -84,7 +106,9 @@ public sealed class CallContext {
    * deadline of its own, and is abandoned with this call.
    */
   public final CallContext subrequest(Credentials as) {
-    return new Subrequest(this, as);
+    CallContext subrequest = new Subrequest(this, as);
+    subrequest.origin = origin;
+    return subrequest;
   }
 
   private static final class Subrequest extends CallContext {

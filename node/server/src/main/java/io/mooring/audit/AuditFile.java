@@ -1,0 +1,258 @@
+package io.mooring.audit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.mooring.base.Limits;
+import io.mooring.base.StartException;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends lines to the audit log, on a thread of its own. Any thread may add a line, and never
+ * waits: a line that does not fit the queue, or cannot be written, is dropped and counted. As soon
+ * as the file takes lines again, it gets one that says how many are missing.
+ *
+ * <p>The file is opened for each batch of lines. So logrotate may rename, delete or truncate it at
+ * any time, and needs to send no signal.
+ */
+public final class AuditFile implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(AuditFile.class);
+
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
+
+  private static final int BATCH_BYTES = 256 << 10;
+
+  /** Lines gather for this time, so that a busy member does not open the file for each one. */
+  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** How often the thread tries to report dropped lines while no new line arrives. */
+  private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A disk that hangs must not keep the member from stopping. */
+  private static final long CLOSE_TIMEOUT_MS = 5000;
+
+  private final Path path;
+  private final LongSupplier unixMillis;
+  private final Thread writer;
+  private final Queue<byte[]> queue = new ConcurrentLinkedQueue<>();
+  private final AtomicLong queuedBytes = new AtomicLong();
+  private final AtomicLong written = new AtomicLong();
+  private final AtomicLong dropped = new AtomicLong();
+  private volatile boolean closing;
+
+  // Confined to the writer.
+  private long droppedAndReported;
+  private boolean failing;
+
+  /** Whether the file may end in a part of a line, as after a crash. */
+  private boolean mayBeTorn = true;
+
+  /** Prepares a file, whose lines wait in the queue until {@link #start}. */
+  AuditFile(Path path, LongSupplier unixMillis, String threadName) {
+    this.path = path;
+    this.unixMillis = unixMillis;
+    this.writer = new Thread(this::writeUntilClosed, threadName);
+    writer.setDaemon(true);
+  }
+
+  /**
+   * Creates the file unless it exists, and starts its thread.
+   *
+   * @throws StartException if the file cannot be opened
+   */
+  public static AuditFile open(Path path, LongSupplier unixMillis, String threadName) {
+    AuditFile file = new AuditFile(path, unixMillis, threadName);
+    try {
+      file.openChannel().close();
+    } catch (IOException e) {
+      throw new StartException(
+          "audit-log: cannot append to %s (%s); its directory must exist and be writable"
+              .formatted(path, e.getClass().getSimpleName()));
+    }
+    file.start();
+    return file;
+  }
+
+  void start() {
+    writer.start();
+  }
+
+  /** Returns a line that has only the current time so far. */
+  JsonObject newLine() {
+    return new JsonObject().put("time", TIME.format(Instant.ofEpochMilli(unixMillis.getAsLong())));
+  }
+
+  /** Queues a line, or drops it if the queue is full. */
+  void add(JsonObject line) {
+    byte[] bytes = encode(line);
+    long bytesBefore = queuedBytes.getAndAdd(bytes.length);
+    if (bytesBefore >= Limits.AUDIT_QUEUE_BYTES) {
+      queuedBytes.addAndGet(-bytes.length);
+      dropped.incrementAndGet();
+      return;
+    }
+    queue.add(bytes);
+    if (bytesBefore == 0) {
+      LockSupport.unpark(writer);
+    }
+  }
+
+  /** Returns the number of changes that have been written. */
+  public long writtenLines() {
+    return written.get();
+  }
+
+  /** Returns the number of changes that are missing in the file. */
+  public long droppedLines() {
+    return dropped.get();
+  }
+
+  /** Writes the lines that are queued, and ends the thread. */
+  @Override
+  public void close() {
+    closing = true;
+    LockSupport.unpark(writer);
+    try {
+      writer.join(CLOSE_TIMEOUT_MS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (writer.isAlive()) {
+      LOG.warn("the audit log {} does not take its last lines", path);
+    }
+  }
+
+  private void writeUntilClosed() {
+    while (!closing) {
+      if (queuedBytes.get() > 0) {
+        LockSupport.parkNanos(GATHER_NS);
+      } else if (dropped.get() > droppedAndReported) {
+        LockSupport.parkNanos(RETRY_NS);
+      } else {
+        LockSupport.park();
+        continue;
+      }
+      writeQueued();
+    }
+    writeQueued();
+  }
+
+  private void writeQueued() {
+    do {
+      writeBatch();
+    } while (!queue.isEmpty());
+  }
+
+  private void writeBatch() {
+    ByteArrayOutputStream batch = new ByteArrayOutputStream();
+    long missing = dropped.get() - droppedAndReported;
+    if (missing > 0) {
+      batch.writeBytes(encode(newLine().put("dropped", missing)));
+    }
+    int lineCount = 0;
+    while (batch.size() < BATCH_BYTES && !queue.isEmpty()) {
+      byte[] line = queue.remove();
+      queuedBytes.addAndGet(-line.length);
+      batch.writeBytes(line);
+      lineCount++;
+    }
+    if (batch.size() == 0) {
+      return;
+    }
+    try {
+      append(batch.toByteArray());
+    } catch (IOException e) {
+      dropped.addAndGet(lineCount);
+      if (!failing) {
+        LOG.error("the audit log {} cannot be written; lines are dropped: {}", path, e.toString());
+      }
+      failing = true;
+      return;
+    }
+    written.addAndGet(lineCount);
+    droppedAndReported += missing;
+    if (failing) {
+      LOG.info("the audit log {} is written again; it lacks {} lines", path, missing);
+    }
+    failing = false;
+  }
+
+  /** Appends all lines or none: a full disk takes a part, which no reader of JSON would accept. */
+  private void append(byte[] lines) throws IOException {
+    try (FileChannel file = openChannel()) {
+      long sizeBefore = file.size();
+      try {
+        if (mayBeTorn && sizeBefore > 0 && lastByte(sizeBefore) != '\n') {
+          writeFully(file, new byte[] {'\n'});
+        }
+        writeFully(file, lines);
+        mayBeTorn = false;
+      } catch (IOException e) {
+        mayBeTorn = true;
+        if (file.size() > sizeBefore) {
+          file.truncate(sizeBefore);
+        }
+        throw e;
+      }
+    }
+  }
+
+  private FileChannel openChannel() throws IOException {
+    Set<OpenOption> options = Set.of(CREATE, WRITE, APPEND);
+    if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      return FileChannel.open(path, options);
+    }
+    // The names of keys and users are not for every user of the machine.
+    return FileChannel.open(
+        path,
+        options,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
+  }
+
+  private byte lastByte(long size) throws IOException {
+    if (!Files.isReadable(path)) {
+      return '\n'; // the member may only append
+    }
+    try (FileChannel file = FileChannel.open(path)) {
+      ByteBuffer last = ByteBuffer.allocate(1);
+      return file.read(last, size - 1) == 1 ? last.get(0) : (byte) '\n';
+    }
+  }
+
+  private static void writeFully(FileChannel file, byte[] bytes) throws IOException {
+    ByteBuffer rest = ByteBuffer.wrap(bytes);
+    while (rest.hasRemaining()) {
+      file.write(rest);
+    }
+  }
+
+  private static byte[] encode(JsonObject line) {
+    return (line.encode() + "\n").getBytes(UTF_8);
+  }
+}

@@ -1,0 +1,199 @@
+package io.mooring.audit;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
+import io.mooring.api.internalpb.Command;
+import io.mooring.base.Check;
+import io.mooring.machine.Outcome;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Caller;
+import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
+import io.mooring.service.call.Origin;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records who has changed what. Every API makes its changes through the proposer, which reports
+ * each to {@link #proposed}. One for each loop that proposes, and confined to it.
+ *
+ * <p>While users are on, a call without a valid login leaves no line. It changes nothing, and
+ * strangers could otherwise fill the queue to hide a change.
+ */
+public final class Auditor {
+
+  /**
+   * What all loops share.
+   *
+   * @param leasedKeys whether leases, and puts with a lease, are recorded
+   */
+  public record Log(AuditFile file, boolean leasedKeys) {}
+
+  /** After these errors a command may have been applied, or may still be. */
+  private static final Set<EtcdError> OUTCOME_UNKNOWN =
+      EnumSet.of(
+          EtcdError.TIMEOUT,
+          EtcdError.TIMEOUT_LEADER_FAIL,
+          EtcdError.TIMEOUT_CONNECTION_LOST,
+          EtcdError.TIMEOUT_WAIT_APPLIED,
+          EtcdError.LEADER_CHANGED,
+          EtcdError.DEADLINE_EXCEEDED,
+          EtcdError.REQUEST_CANCELED,
+          EtcdError.STOPPED);
+
+  private final AuditFile file;
+  private final Changes changes;
+  private final AccessControl access;
+
+  public Auditor(Log log, AccessControl access) {
+    this.file = log.file();
+    this.changes = new Changes(log.leasedKeys());
+    this.access = access;
+  }
+
+  /** Records a command when its outcome is known, or the wait for that has ended. */
+  @SuppressWarnings("ReferenceEquality") // the constant is a marker
+  public void proposed(CallContext context, Command command, Future<Outcome> outcome) {
+    Origin origin = context.origin();
+    if (origin == Origin.FORWARDED) {
+      return;
+    }
+    if (origin instanceof Administration administration) {
+      administration.proposed = true;
+    }
+    Author author = new Author(context, userOf(context, command));
+    outcome.onComplete(
+        result -> {
+          JsonObject change = changes.describe(command, result.result());
+          if (change != null) {
+            write(author, change, result);
+          }
+        });
+  }
+
+  /**
+   * Runs and records an administrator's call that may end without a proposal by this member: it is
+   * refused before, is carried out by the leader, or needs no command. It leaves one line in each
+   * case.
+   *
+   * @param change one of {@link Changes}, for the case without a proposal
+   */
+  public <T> Future<T> administer(
+      CallContext context, JsonObject change, Supplier<Future<T>> call) {
+    Administration administration = new Administration(Check.present(context.origin(), "origin"));
+    context.setOrigin(administration);
+    boolean needsLogin = access.enabled();
+    Future<String> user =
+        access
+            .authenticate(context)
+            .map(Caller::user)
+            .compose(
+                name ->
+                    needsLogin && name.isEmpty()
+                        ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
+                        : Future.succeededFuture(name));
+    Author author = new Author(context, user);
+    return call.get()
+        .onComplete(
+            result -> {
+              if (!administration.proposed) {
+                write(author, change, result);
+              }
+            });
+  }
+
+  /** Returns the user who has caused a command; fails if that is a stranger. */
+  private Future<String> userOf(CallContext context, Command command) {
+    Origin origin = context.origin();
+    if (origin == null) {
+      return Future.succeededFuture("");
+    }
+    String proposer = command.getUser();
+    if (proposer.isEmpty() && access.enabled()) {
+      return Future.failedFuture(EtcdError.USER_EMPTY.exception());
+    }
+    if (!proposer.equals(AuthTable.ROOT) || origin.credentials().equals(context.credentials())) {
+      return Future.succeededFuture(proposer);
+    }
+    // The member acts as root for a client. The change is recorded even if the client's token has
+    // expired since its permission was checked.
+    return access
+        .authenticate(context.subrequest(origin.credentials()))
+        .map(Caller::user)
+        .otherwise(proposer);
+  }
+
+  private void write(Author author, JsonObject change, AsyncResult<?> result) {
+    // A stranger's write can succeed if users are turned off at that moment.
+    Future<String> known = result.succeeded() ? author.user.otherwise("") : author.user;
+    known.onSuccess(
+        user -> {
+          JsonObject line =
+              file.newLine()
+                  .put("user", KeyText.of(user))
+                  .put("address", author.address)
+                  .put("call", author.call)
+                  .mergeIn(change);
+          putResult(line, result.cause());
+          file.add(line);
+        });
+  }
+
+  private static void putResult(JsonObject line, @Nullable Throwable failure) {
+    if (failure == null) {
+      line.put("result", "ok");
+    } else if (failure instanceof EtcdException known) {
+      WireError error = known.error();
+      boolean unknown = error instanceof EtcdError etcd && OUTCOME_UNKNOWN.contains(etcd);
+      line.put("result", unknown ? "unknown" : "refused").put("error", KeyText.of(error.text()));
+    } else {
+      line.put("result", "unknown");
+    }
+  }
+
+  /** Who has caused a change. Read when it begins, since the client may leave before it ends. */
+  private static final class Author {
+    final Future<String> user;
+    final String address;
+    final String call;
+
+    Author(CallContext context, Future<String> user) {
+      Origin origin = context.origin();
+      this.user = user;
+      this.address = origin == null ? "" : origin.clientAddress();
+      this.call = origin == null ? "internal" : origin.callName();
+    }
+  }
+
+  /** The origin of a call of {@link #administer}, which remembers whether it has its line. */
+  private static final class Administration implements Origin {
+    private final Origin call;
+    boolean proposed;
+
+    Administration(Origin call) {
+      this.call = call;
+    }
+
+    @Override
+    public String callName() {
+      return call.callName();
+    }
+
+    @Override
+    public String clientAddress() {
+      return call.clientAddress();
+    }
+
+    @Override
+    public Credentials credentials() {
+      return call.credentials();
+    }
+  }
+}

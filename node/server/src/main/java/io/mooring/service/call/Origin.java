@@ -1,0 +1,47 @@
+package io.mooring.service.call;
+
+import io.netty.util.NetUtil;
+import io.vertx.core.net.SocketAddress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client's call that has caused a request. It stays the same when the member makes further
+ * requests for that call, also as root. Only the audit log asks for its parts, on the call's loop.
+ */
+public interface Origin {
+
+  /** A call that another member has taken and forwarded, and which that member records. */
+  Origin FORWARDED =
+      new Origin() {
+        @Override
+        public String callName() {
+          return "forwarded";
+        }
+
+        @Override
+        public String clientAddress() {
+          return "";
+        }
+
+        @Override
+        public Credentials credentials() {
+          return Credentials.NONE;
+        }
+      };
+
+  /** Returns the RPC, such as {@code KV/Put}, or the HTTP method and the pattern of the route. */
+  String callName();
+
+  /** Returns the IP address of the client; empty if it is not known. */
+  String clientAddress();
+
+  /** Returns what the client has proved its user with. */
+  Credentials credentials();
+
+  /** Returns the {@link #clientAddress} of the other end of an HTTP connection. */
+  static String addressOf(@Nullable SocketAddress client) {
+    String address = client == null ? null : client.hostAddress();
+    byte[] bytes = address == null ? null : NetUtil.createByteArrayFromIpAddressString(address);
+    return bytes == null ? "" : NetUtil.bytesToIpAddress(bytes);
+  }
+}

@@ -1,0 +1,19 @@
+package io.mooring.metrics;
+
+import io.mooring.audit.AuditFile;
+
+/** The audit log: whether it is complete. */
+public final class AuditMetrics {
+
+  private AuditMetrics() {}
+
+  /** Registers the metrics of a member that has an audit log. */
+  public static void register(Registrar metrics, AuditFile file) {
+    metrics.counter(
+        "mooring_audit_lines_total", "Changes written to the audit log.", file::writtenLines);
+    metrics.counter(
+        "mooring_audit_dropped_lines_total",
+        "Changes that are missing in the audit log: its disk was full or too slow.",
+        file::droppedLines);
+  }
+}
