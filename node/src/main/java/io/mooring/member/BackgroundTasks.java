@@ -10,6 +10,8 @@ import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.base.Check;
+import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.RelayedKeys;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardSettings;
@@ -18,6 +20,7 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.lease.LeaseVerticle.Task;
+import io.mooring.lease.Outages;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
@@ -46,6 +49,7 @@ final class BackgroundTasks {
 
   private final MemberCore core;
   private final ReaderPool readers;
+  private final CatalogueReader catalogue;
   private final LongSupplier failedCalls;
 
   // Set by build.
@@ -58,9 +62,11 @@ final class BackgroundTasks {
    * @param core a member that has started
    * @param failedCalls number of client calls that have failed because of the server
    */
-  BackgroundTasks(MemberCore core, ReaderPool readers, LongSupplier failedCalls) {
+  BackgroundTasks(
+      MemberCore core, ReaderPool readers, CatalogueReader catalogue, LongSupplier failedCalls) {
     this.core = core;
     this.readers = readers;
+    this.catalogue = catalogue;
     this.failedCalls = failedCalls;
   }
 
@@ -99,17 +105,41 @@ final class BackgroundTasks {
     whileServing.add(new Task(space::start, space::stop));
     leases =
         new LeaseExpiry(loop, raft, admission, memberId, timing, core.apply().meter()::expiryNs);
-    List<GuardedPrefix> prefixes = core.config().limits().guardedPrefixes();
-    int guardPercent = core.config().limits().leaseExpiryGuard();
-    if (guardPercent > 0 || !prefixes.isEmpty()) {
-      leases.enableGuard(
-          GuardSettings.of(guardPercent, new LeaseKeysReader(loop, readers, raft::view, prefixes)));
-    }
+    enableGuard(loop, leases);
     List<Task> always =
         List.of(
             new Task(reporter::start, reporter::stop),
             new Task(core.disk()::start, core.disk()::stop)); // known before the first delete
     return new LeaseVerticle.Tasks(leases, always, whileServing);
+  }
+
+  /** A dialect turns the guard on for its grace after outages, which holds no other lease. */
+  private void enableGuard(Loop loop, LeaseExpiry expiry) {
+    NodeConfig config = core.config();
+    List<GuardedPrefix> prefixes = config.limits().guardedPrefixes();
+    int percent = config.limits().leaseExpiryGuard();
+    if (percent == 0 && prefixes.isEmpty() && config.dialects().isEmpty()) {
+      return;
+    }
+    RaftDriver raft = core.raft();
+    LeaseKeysReader keys =
+        new LeaseKeysReader(
+            loop,
+            readers,
+            raft::view,
+            prefixes,
+            key -> RelayedKeys.includes(catalogue.view(), key.toStringUtf8()));
+    // The other members take this one for silent after a pause of this length, too.
+    long minPauseNs = 2 * config.timing().electionTimeoutNs();
+    Outages outages =
+        new Outages(
+            loop,
+            raft,
+            raft.links(),
+            () -> raft.view().members().list(),
+            core.info().memberId(),
+            minPauseNs);
+    expiry.enableGuard(GuardSettings.of(percent, keys).withGraceAfter(outages));
   }
 
   /**

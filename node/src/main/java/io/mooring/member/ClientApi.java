@@ -146,7 +146,8 @@ final class ClientApi {
     this.services = factory(memory, logins, serviceStats, auditLog);
     this.administration = administration(logins);
     this.registry =
-        new RegistryParts(core, catalogue, services, logins, () -> clusterParts().inquiries());
+        new RegistryParts(
+            core, catalogue, services, logins, leases, () -> clusterParts().inquiries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop()));
     delays.add(LoopDelay.of("log", core.loops().log()));
@@ -158,7 +159,7 @@ final class ClientApi {
     StoreMetrics.registerCapacity(metrics, core.apply()::view, administration.capacity());
     StoreMetrics.registerScans(metrics, administration.scans().meter());
     WatchMetrics.register(metrics, hubs);
-    LeaseMetrics.registerClock(metrics, background.leases().meter());
+    LeaseMetrics.registerClock(metrics, leases);
 
     ProcessMetrics.register(metrics, delays);
   }

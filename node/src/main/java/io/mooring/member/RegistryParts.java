@@ -19,6 +19,7 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.CheckMeter;
 import io.mooring.health.ProbePolicy;
 import io.mooring.health.RegistryVerticle;
+import io.mooring.lease.LeaseExpiry;
 import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.metrics.CatalogueMetrics;
 import io.mooring.net.dial.HostResolver;
@@ -53,6 +54,7 @@ final class RegistryParts {
   private final AtomicInteger streams = new AtomicInteger();
   private final ServiceFactory services;
   private final MemberCore core;
+  private final LeaseExpiry leases;
   private final Map<DialectSettings, Dialect.Server> dialects = new LinkedHashMap<>();
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
   private final MemoryBudget budget;
@@ -65,10 +67,12 @@ final class RegistryParts {
       Catalogue catalogue,
       ServiceFactory services,
       Logins logins,
+      LeaseExpiry leases,
       Supplier<Inquiries> inquiries) {
     this.catalogue = catalogue;
     this.services = services;
     this.core = core;
+    this.leases = leases;
     this.policy =
         new ProbePolicy(
             core.config().catalogue().probedNetworks(),
@@ -198,6 +202,7 @@ final class RegistryParts {
             core.info().memberId(),
             core.raft(),
             core.raft()::leaderlessNs,
+            leases::sinceOutageNs,
             catalogue,
             policy,
             readers,

@@ -191,14 +191,14 @@ public final class RunningMember implements AutoCloseable {
     core.start();
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
-    tasks = new BackgroundTasks(core, readers, calls::failedCalls);
+    Catalogue catalogue = newCatalogue(); // it has no thread yet
+    tasks = new BackgroundTasks(core, readers, catalogue, calls::failedCalls);
     LeaseVerticle background = new LeaseVerticle(core.fatal(), tasks::build);
     parts.push(
         new Part("stopping the periodic tasks", loops.deploy(background, "the lease clock")));
 
     Logins logins = startLogins(tokenKeys, background.loop()::nowNs);
     parts.push(new Part("ending the threads for logins", logins::close));
-    Catalogue catalogue = newCatalogue();
     parts.push(new Part("closing the catalogue", catalogue::close));
     dns = config.dns().listen() == null ? null : startDns(catalogue);
     ClientApi api =

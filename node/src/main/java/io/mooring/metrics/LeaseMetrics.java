@@ -4,6 +4,7 @@ import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
 import io.mooring.base.Histogram;
+import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseMeter;
 import io.mooring.machine.View;
 import java.util.List;
@@ -30,7 +31,8 @@ public final class LeaseMetrics {
   }
 
   /** Registers the work of the lease clock, which only a leader has. */
-  public static void registerClock(Registrar metrics, LeaseMeter meter) {
+  public static void registerClock(Registrar metrics, LeaseExpiry leases) {
+    LeaseMeter meter = leases.meter();
     metrics.counter(
         "etcd_debugging_lease_renewed_total",
         "Renewals granted by this member as leader.",
@@ -42,6 +44,10 @@ public final class LeaseMetrics {
     metrics.gauge("mooring_leases_held", "Leases that the expiry guard holds.", meter::held);
     metrics.counter(
         "mooring_leases_saved_total", "Late renewals that saved a held lease.", meter::saved);
+    metrics.gauge(
+        "mooring_leases_silent_members",
+        "Members that the expiry guard takes for silent.",
+        leases::silentMembers);
   }
 
   /** Counts grants and revocations. The apply thread adds, any thread reads. */

@@ -35,6 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,7 @@ public final class RegistryAccess {
       long memberId,
       Consensus consensus,
       LongSupplier leaderlessNs,
+      LongUnaryOperator sinceOutageNs,
       Catalogue catalogue,
       ProbePolicy policy,
       ReaderPool readers,
@@ -236,6 +238,16 @@ public final class RegistryAccess {
   /** Returns for how long this member has known no leader. */
   public long leaderlessNs() {
     return member.leaderlessNs.getAsLong();
+  }
+
+  /**
+   * Returns for how long the clients have been due back that a silent member or a missing leader
+   * has left without answers for at least some time.
+   *
+   * @return 0 while some may still be away; {@link Long#MAX_VALUE} without such a recent outage
+   */
+  public long sinceOutageNs(long minLengthNs) {
+    return member.sinceOutageNs.applyAsLong(minLengthNs);
   }
 
   public List<Member> members() {

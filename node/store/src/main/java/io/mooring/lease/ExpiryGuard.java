@@ -33,12 +33,18 @@ import org.jspecify.annotations.Nullable;
  * their network. When the first lease should expire, 2,250 have less than 15 s left. {@link
  * ExpiryHold} decides whether that is too many, among all leases or under a {@link GuardedPrefix}.
  *
+ * <p>When the cluster itself is the cause, the share does not matter. A {@link Summary#relayed
+ * relayed} lease, such as that of an Eureka instance, is then held for its {@link OutageGrace}
+ * (G2), regular or not. To know its keys by the deadline, the guard lets every lease run out while
+ * the grace is on, but counts only the regular ones.
+ *
  * <p>A hold breaks the guarantee that a lease ends on time, so it has narrow limits (L11):
  *
  * <ul>
- *   <li>Only a lease that this leader saw renewed regularly is counted or held. A hold therefore
- *       ends with the term, and the next leader cannot begin it again.
- *   <li>A lease is held for at most {@link #HOLD_TTLS} times its TTL, and {@link #MAX_HOLD_NS}.
+ *   <li>Only a lease that this leader saw renewed regularly is counted, or held with its group.
+ *       Such a hold therefore ends with the term, and the next leader cannot begin it again.
+ *   <li>It lasts at most {@link #HOLD_TTLS} times the lease's TTL, and {@link #MAX_HOLD_NS}.
+ *   <li>A lease with any key of a client of etcd's API is not relayed, and gets no grace.
  *   <li>A lease with the key of a lock or an election is never held, nor one whose keys are
  *       unknown. They are read when the lease begins to run out, and again while it is held.
  * </ul>
@@ -56,6 +62,9 @@ final class ExpiryGuard {
   /** Age at which the keys of a held lease are read again: its client may have taken a lock. */
   private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The longest that an {@link RunningOut#overdue overdue} lease waits for its keys. */
+  private static final long OVERDUE_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
+
   private final Loop loop;
   private final DeadlineQueue queue;
   private final LeaseMeter meter;
@@ -64,6 +73,9 @@ final class ExpiryGuard {
   private @Nullable GuardSettings settings;
 
   private @Nullable KeyLookups<RunningOut> lookups;
+
+  /** Null if there is no grace after outages. */
+  private @Nullable OutageGrace grace;
 
   /** By slot: the first of the renewals of a lease that have followed each other in time. */
   private final LongArrayList seriesStartNs = new LongArrayList();
@@ -78,18 +90,33 @@ final class ExpiryGuard {
 
   private long reviewedNs;
 
-  /** A regular lease with less than a quarter of its TTL left. */
+  /** The number of leases that are {@link RunningOut#inGrace}. */
+  private int leasesInGrace;
+
+  /** A lease with less than a quarter of its TTL left. */
   private static final class RunningOut {
     final int slot;
-    final long baseline;
+    final long beganNs;
+
+    /** Whether it was regular, and therefore counts in its groups. */
+    boolean counted;
+
+    /** Whether it was past its deadline when it began to run out, as after a {@link TimeSkip}. */
+    boolean overdue;
+
+    /** Whether it has been held for its grace. */
+    boolean inGrace;
+
+    long baseline;
     List<Part> parts = List.of();
     boolean keysKnown;
     boolean hasLock;
+    boolean relayed;
     long keysReadNs;
 
-    RunningOut(int slot, long baseline) {
+    RunningOut(int slot, long beganNs) {
       this.slot = slot;
-      this.baseline = baseline;
+      this.beganNs = beganNs;
     }
   }
 
@@ -106,11 +133,21 @@ final class ExpiryGuard {
   void enable(GuardSettings enabled) {
     settings = enabled;
     lookups = new KeyLookups<>(enabled.keys(), lease -> queue.id(lease.slot), this::keysFound);
+    Outages outages = enabled.outages();
+    grace = outages == null ? null : new OutageGrace(outages, queue);
     reset();
   }
 
   /** Forgets all leases, because this member does not lead any more. */
   void reset() {
+    forgetStates();
+    if (grace != null) {
+      grace.clear();
+    }
+  }
+
+  /** Makes all leases ordinary ones. The caller clears their flags. */
+  void forgetStates() {
     if (settings != null) {
       all = allLeases(settings.percent(), settings.minLeases());
       lookups().clear();
@@ -118,7 +155,22 @@ final class ExpiryGuard {
       runningOut.clear();
       groups.clear();
       reviewedNs = loop.nowNs();
+      leasesInGrace = 0;
       meter.held = 0;
+    }
+  }
+
+  /** See {@link Outages#observe}. */
+  void observeOutages() {
+    if (settings != null && settings.outages() != null) {
+      settings.outages().observe();
+    }
+  }
+
+  /** See {@link Outages#skip}. */
+  void skipOutages(long ns) {
+    if (settings != null && settings.outages() != null) {
+      settings.outages().skip(ns);
     }
   }
 
@@ -132,18 +184,25 @@ final class ExpiryGuard {
 
   // The states of a lease.
 
-  /** Takes note of a renewal, before the deadline moves and {@link Lessor#RENEWED} is set. */
+  /** Records that a lease has been added to the queue. */
+  void added(int slot) {
+    if (grace != null) {
+      grace.started(slot);
+    }
+  }
+
+  /** Records a renewal, before the deadline moves and {@link Lessor#RENEWED} is set. */
   void renewing(int slot, long nowNs) {
     if (settings == null) {
       return;
     }
+    if (grace != null) {
+      grace.started(slot);
+    }
     boolean late = queue.has(slot, Lessor.RUNNING_OUT) || runsOutNs(slot) - nowNs <= 0;
     if (late || !queue.has(slot, Lessor.RENEWED)) {
       forget(slot, true);
-      if (slot >= seriesStartNs.size()) {
-        seriesStartNs.size(Math.max(slot + 1, 2 * seriesStartNs.size()));
-        runningOut.size(seriesStartNs.size());
-      }
+      ensureSlot(slot);
       seriesStartNs.set(slot, nowNs);
     } else if (!queue.has(slot, Lessor.REGULAR)
         && nowNs - seriesStartNs.getLong(slot) >= ttlNs(slot) / 2) {
@@ -152,7 +211,14 @@ final class ExpiryGuard {
     }
   }
 
-  /** Takes note that a lease is about to be removed from the queue. */
+  private void ensureSlot(int slot) {
+    if (slot >= seriesStartNs.size()) {
+      seriesStartNs.size(Math.max(slot + 1, 2 * seriesStartNs.size()));
+      runningOut.size(seriesStartNs.size());
+    }
+  }
+
+  /** Records that a lease is about to be removed from the queue. */
   void removing(int slot) {
     forget(slot, false);
   }
@@ -163,7 +229,12 @@ final class ExpiryGuard {
       RunningOut lease = runningOut(slot);
       runningOut.set(slot, null);
       lookups().cancel(lease);
-      all.endRunningOut(1, lease.baseline);
+      if (lease.counted) {
+        all.endRunningOut(1, lease.baseline);
+      }
+      if (lease.inGrace) {
+        leasesInGrace--;
+      }
       lease.parts.forEach(part -> leaveGroup(part, keepsKeys));
     } else if (queue.has(slot, Lessor.REGULAR)) {
       all.addHealthy(-1);
@@ -173,7 +244,12 @@ final class ExpiryGuard {
 
   /** Returns when a lease has to be looked at: when it begins to run out, or at its deadline. */
   long lookNs(int slot) {
-    return queue.has(slot, Lessor.REGULAR) ? runsOutNs(slot) : queue.deadlineNs(slot);
+    return mayRunOut(slot) ? runsOutNs(slot) : queue.deadlineNs(slot);
+  }
+
+  private boolean mayRunOut(int slot) {
+    return queue.has(slot, Lessor.REGULAR)
+        || (grace != null && !queue.has(slot, Lessor.RUNNING_OUT));
   }
 
   /**
@@ -181,12 +257,18 @@ final class ExpiryGuard {
    * of many leases comes to its deadline, all those that run out by then have been counted.
    */
   boolean beginsToRunOut(int slot, long nowNs) {
-    if (!queue.has(slot, Lessor.REGULAR) || runsOutNs(slot) - nowNs > 0) {
+    if (!mayRunOut(slot) || runsOutNs(slot) - nowNs > 0) {
       return false;
+    }
+    RunningOut lease = new RunningOut(slot, nowNs);
+    lease.overdue = queue.deadlineNs(slot) - nowNs <= 0;
+    lease.counted = queue.has(slot, Lessor.REGULAR);
+    if (lease.counted) {
+      lease.baseline = all.beginRunningOut(1);
     }
     queue.set(slot, Lessor.REGULAR, false);
     queue.set(slot, Lessor.RUNNING_OUT, true);
-    RunningOut lease = new RunningOut(slot, all.beginRunningOut(1));
+    ensureSlot(slot);
     runningOut.set(slot, lease);
     lookups().addUrgent(lease);
     return true;
@@ -209,12 +291,13 @@ final class ExpiryGuard {
   private void keysFound(RunningOut lease, Summary keys) {
     if (lease.keysKnown) {
       keys.shares().forEach(this::resizeGroup); // instances may have been replaced
-    } else if (!keys.shares().isEmpty()) {
+    } else if (lease.counted && !keys.shares().isEmpty()) {
       lease.parts = keys.shares().stream().map(this::joinGroup).toList();
     }
     lease.keysKnown = true;
     lease.keysReadNs = loop.nowNs();
     lease.hasLock = keys.hasLock();
+    lease.relayed = keys.relayed();
     if (lease.hasLock) {
       queue.dueBy(lease.slot, queue.deadlineNs(lease.slot));
     }
@@ -251,39 +334,85 @@ final class ExpiryGuard {
 
   /** Returns whether a lease that is past its deadline is held, so that a renewal is welcome. */
   boolean holds(int slot, long nowNs) {
-    if (!queue.has(slot, Lessor.RUNNING_OUT) || nowNs - holdEndNs(slot) >= 0) {
+    if (!queue.has(slot, Lessor.RUNNING_OUT)) {
       return false;
     }
     RunningOut lease = runningOut(slot);
     if (!lease.keysKnown || lease.hasLock) {
       return false;
     }
-    boolean held = all.decide(nowNs);
-    for (Part part : lease.parts) {
-      held |= part.hold.decide(nowNs);
-    }
+    boolean held = holdsWithGroup(lease, nowNs) || holdsForGrace(lease);
     if (held && nowNs - lease.keysReadNs >= KEYS_MAX_AGE_NS) {
       lookups().addRoutine(lease);
     }
     return held;
   }
 
-  /** Returns the slots of the leases that run out; none unless a group is held. */
+  private boolean holdsWithGroup(RunningOut lease, long nowNs) {
+    if (!lease.counted || nowNs - groupHoldEndNs(lease.slot) >= 0) {
+      return false;
+    }
+    boolean held = all.decide(nowNs);
+    for (Part part : lease.parts) {
+      held |= part.hold.decide(nowNs);
+    }
+    return held;
+  }
+
+  private boolean holdsForGrace(RunningOut lease) {
+    if (grace == null || !lease.relayed || grace.remainingNs(lease.slot) == 0) {
+      return false;
+    }
+    if (!lease.inGrace) {
+      lease.inGrace = true;
+      leasesInGrace++;
+      grace.warn();
+    }
+    return true;
+  }
+
+  /**
+   * Returns whether a lease that may have a grace must not expire yet, because there was no time to
+   * read its keys. A lease that ran out in the usual way never waits.
+   */
+  boolean awaitsKeys(int slot, long nowNs) {
+    if (grace == null || !queue.has(slot, Lessor.RUNNING_OUT)) {
+      return false;
+    }
+    RunningOut lease = runningOut(slot);
+    return lease.overdue
+        && !lease.keysKnown
+        && nowNs - lease.beganNs < OVERDUE_WAIT_NS
+        && grace.remainingNs(slot) > 0;
+  }
+
+  /** Returns the slots of the leases that run out; none unless some are held. */
   IntStream mayBeHeld() {
     return IntStream.range(0, meter.held == 0 ? 0 : runningOut.size())
         .filter(slot -> runningOut.get(slot) != null);
   }
 
+  /** Returns when a lease that is held now expires, at the latest by what is known now. */
+  long holdEndNs(int slot, long nowNs) {
+    RunningOut lease = runningOut(slot);
+    long graceNs = grace != null && lease.relayed ? grace.remainingNs(slot) : 0;
+    long groupHoldNs = lease.counted ? groupHoldEndNs(slot) - nowNs : 0;
+    return nowNs + Math.max(graceNs, groupHoldNs);
+  }
+
   /** Returns when a lease expires even if its group is held. */
-  long holdEndNs(int slot) {
+  private long groupHoldEndNs(int slot) {
     return queue.deadlineNs(slot) + HOLD_TTLS * Math.min(ttlNs(slot), MAX_HOLD_NS / HOLD_TTLS);
   }
 
-  /** Takes note that a lease which is held is about to be renewed. */
+  /** Records that a lease which is held is about to be renewed. */
   void saved(int slot, long nowNs) {
     meter.saved.increment();
-    all.saved(nowNs);
-    runningOut(slot).parts.forEach(part -> part.hold.saved(nowNs));
+    RunningOut lease = runningOut(slot);
+    if (lease.counted) {
+      all.saved(nowNs);
+      lease.parts.forEach(part -> part.hold.saved(nowNs));
+    }
   }
 
   /** Starts look-ups, and ends holds that are over. Called after the due leases. */
@@ -299,6 +428,7 @@ final class ExpiryGuard {
     }
     boolean holdsAll = all.isHolding() && all.decide(nowNs);
     int leases = all.leasesRunningOut();
-    meter.held = holdsAll ? leases : Math.min(leases, heldInGroups);
+    int heldWithGroups = holdsAll ? leases : Math.min(leases, heldInGroups);
+    meter.held = Math.max(heldWithGroups, leasesInGrace); // a lease may be among both
   }
 }

@@ -86,6 +86,8 @@ public final class LeaseExpiry implements LeaseSink {
    */
   private volatile boolean leading;
 
+  private volatile @Nullable Outages outages;
+
   private final ReplyBatch replies = new ReplyBatch();
   private final LeaseMeter meter = new LeaseMeter();
   private final Lessor lessor;
@@ -128,6 +130,19 @@ public final class LeaseExpiry implements LeaseSink {
   /** Turns the {@link ExpiryGuard expiry guard} on. To be called before the first tick. */
   public void enableGuard(GuardSettings settings) {
     lessor.enableGuard(settings);
+    outages = settings.outages();
+  }
+
+  /** See {@link Outages#silentMembers}; 0 if there is no grace after outages. */
+  public int silentMembers() {
+    Outages observed = outages;
+    return observed == null ? 0 : observed.silentMembers();
+  }
+
+  /** See {@link Outages#sinceReturnNs}; no outage is known if there is no grace after them. */
+  public long sinceOutageNs(long minLengthNs) {
+    Outages observed = outages;
+    return observed == null ? Long.MAX_VALUE : observed.sinceReturnNs(minLengthNs);
   }
 
   /** Starts the ticks. */
@@ -297,6 +312,7 @@ public final class LeaseExpiry implements LeaseSink {
    */
   public Future<Boolean> skip(Loop caller, long ns) {
     Promise<Boolean> led = caller.promise();
+    loop.execute(() -> lessor.skipOutages(ns));
     loop.execute(new TimeSkip(loop, lessor, this::catchUp, ns, led));
     return led.future();
   }

@@ -27,9 +27,11 @@ public interface LeaseKeys {
    * The keys of one lease.
    *
    * @param hasLock whether one of them owns, or waits for, a lock or an election
+   * @param relayed whether it has keys, and all of them stand for heartbeats that a member receives
+   *     in another protocol and turns into renewals
    * @param shares its keys under the {@link GuardedPrefix guarded prefixes}
    */
-  record Summary(boolean hasLock, List<Share> shares) {}
+  record Summary(boolean hasLock, boolean relayed, List<Share> shares) {}
 
   /**
    * Looks up leases in the current state. Never blocks.

@@ -60,6 +60,9 @@ final class Lessor {
   /** {@link ExpiryGuard} counts the lease among those that run out. */
   static final int RUNNING_OUT = 16;
 
+  /** The lease is from before this term, and has not been renewed in it. */
+  static final int INHERITED = 32;
+
   private final Loop loop;
   private final Consensus consensus;
   private final Proposals proposals;
@@ -147,6 +150,12 @@ final class Lessor {
   /** Takes note of the current leader, 0 for none; called on every tick. */
   void observeLeader(long currentTerm, long leaderId) {
     checkpointInterval.observeLeader(currentTerm, leaderId, loop.nowNs());
+    guard.observeOutages();
+  }
+
+  /** Lets time pass at once for the outages, which a member also records while it follows. */
+  void skipOutages(long ns) {
+    guard.skipOutages(ns);
   }
 
   /**
@@ -214,10 +223,13 @@ final class Lessor {
     loop.execute(() -> loadSome(from, extraNs));
   }
 
+  /** Adds a lease; {@code extraNs} is above 0 exactly for those of a new term. */
   private int add(Lease lease, long extraNs) {
     remove(lease.id());
     int slot = queue.schedule(lease, loop.nowNs() + seconds(lease.effectiveSeconds()) + extraNs);
     queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
+    queue.set(slot, INHERITED, extraNs > 0);
+    guard.added(slot);
     scheduleNextLook(slot, extraNs);
     return slot;
   }
@@ -321,6 +333,7 @@ final class Lessor {
     }
     guard.renewing(slot, nowNs);
     queue.set(slot, RENEWED, true);
+    queue.set(slot, INHERITED, false);
     long ttlSeconds = queue.ttlSeconds(slot);
     long deadlineNs = nowNs + seconds(ttlSeconds);
     if (deadlineNs - queue.deadlineNs(slot) >= 0) { // what promote() added may reach further
@@ -379,7 +392,8 @@ final class Lessor {
 
   /**
    * Lets time pass at once, see {@link TimeSkip}. The clock stays, so this is no pause; and the
-   * guard forgets which leases were renewed regularly, so it is no outage either.
+   * guard forgets which leases were renewed regularly, so it is no mass expiry either. Only the
+   * grace after an outage of the cluster goes on.
    *
    * @return tells whether the leases that have run out are revoked, and the checkpoints that became
    *     due are replicated
@@ -391,10 +405,10 @@ final class Lessor {
       slot(table, all.value().id()); // the news of a grant may still be on its way
     }
     long nowNs = loop.nowNs();
-    guard.reset();
+    guard.forgetStates();
     LongArrayList over = queue.skip(ns, nowNs, RENEWED | REGULAR | RUNNING_OUT);
     return () -> {
-      over.removeIf(id -> !queue.endsBy(id, nowNs));
+      over.removeIf(id -> !queue.endsBy(id, nowNs) || isHeld(queue.find(id), loop.nowNs()));
       return over.isEmpty() && !checkpointInFlight && !queue.isDue(nowNs);
     };
   }
@@ -507,7 +521,11 @@ final class Lessor {
       }
       if (isHeld(slot, nowNs)) {
         queue.dueAt(slot, endOfLine(nowNs));
-        queue.dueBy(slot, guard.holdEndNs(slot));
+        queue.dueBy(slot, guard.holdEndNs(slot, nowNs));
+        return true;
+      }
+      if (!queue.has(slot, REVOKING) && guard.awaitsKeys(slot, nowNs)) {
+        queue.dueAt(slot, endOfLine(nowNs));
         return true;
       }
       expired.add(queue.id(slot));

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Reads the keys of leases on a reader thread, for the expiry guard. */
@@ -24,14 +25,30 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final ReaderPool readers;
   private final Supplier<View> view;
   private final List<GuardedPrefix> prefixes;
+  private final Predicate<ByteString> isRelayed;
 
-  /** Creates the reader of the lease clock's loop, where its futures complete. */
+  /** Creates a reader for which no lease is relayed. */
   public LeaseKeysReader(
       Loop loop, ReaderPool readers, Supplier<View> view, List<GuardedPrefix> prefixes) {
+    this(loop, readers, view, prefixes, key -> false);
+  }
+
+  /**
+   * Creates the reader of the lease clock's loop, where its futures complete.
+   *
+   * @param isRelayed tests a key for {@link Summary#relayed}, on a reader thread
+   */
+  public LeaseKeysReader(
+      Loop loop,
+      ReaderPool readers,
+      Supplier<View> view,
+      List<GuardedPrefix> prefixes,
+      Predicate<ByteString> isRelayed) {
     this.loop = loop;
     this.readers = readers;
     this.view = view;
     this.prefixes = prefixes;
+    this.isRelayed = isRelayed;
   }
 
   @Override
@@ -53,11 +70,15 @@ public final class LeaseKeysReader implements LeaseKeys {
   private Summary summarize(Snapshot snapshot, long leaseId, Map<Group, Long> groupKeys) {
     ByteString lockSuffix = lockSuffix(leaseId);
     boolean hasLock = false;
+    boolean hasKeys = false;
+    boolean allRelayed = true;
     Map<Group, Integer> ownKeys = new LinkedHashMap<>();
     try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, LeaseRows.nothing(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
         hasLock |= key.endsWith(lockSuffix);
+        hasKeys = true;
+        allRelayed = allRelayed && isRelayed.test(key);
         for (GuardedPrefix rule : prefixes) {
           ByteString prefix = rule.groupOf(key);
           if (prefix != null) {
@@ -71,7 +92,7 @@ public final class LeaseKeysReader implements LeaseKeys {
         (group, keys) ->
             shares.add(
                 new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
-    return new Summary(hasLock, List.copyOf(shares));
+    return new Summary(hasLock, hasKeys && allRelayed, List.copyOf(shares));
   }
 
   /**
