@@ -80,6 +80,10 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link ClientServer}: it listens for clients;
  *   <li>{@link RegistryVerticle}: it applies control keys, and runs health checks.
  * </ol>
+ *
+ * <p>A registry must serve its lists without a quorum, too (G5). So if a member with a listener for
+ * DNS or a dialect restarts and finds no leader, it starts the catalogue and listens for clients
+ * while it waits. It then answers like any member that has lost its leader.
  */
 public final class RunningMember implements AutoCloseable {
 
@@ -213,9 +217,15 @@ public final class RunningMember implements AutoCloseable {
             "listening for monitors");
     closeLater("closing the metrics listeners", metrics::close);
 
+    boolean withoutQuorum = hasRegistryListeners() && MissingQuorum.await(core);
+    if (withoutQuorum) {
+      LOG.warn("no leader yet: the registry's lists are served from this member's own state");
+      catalogue.start(core.apply()::addEventSink);
+      listenForClients(api);
+    }
     core.awaitServing();
     core.apply().sendTokensTo(logins.tokens()::issued); // not the old ones of the replay
-    if (config.catalogue().enabled()) {
+    if (config.catalogue().enabled() && !withoutQuorum) {
       catalogue.start(core.apply()::addEventSink);
     }
     publish();
@@ -225,6 +235,19 @@ public final class RunningMember implements AutoCloseable {
     background.serve(core.apply()::addLeaseSink);
     core.network().leaderRequests().open(core.raft(), background.leases(), api.clusterService());
     core.network().leaderRequests().openInquiries(api::inquire);
+    if (!withoutQuorum) {
+      listenForClients(api);
+    }
+    registry = api.registry().verticle();
+    parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
+  }
+
+  /** Without these, the client ports stay closed until there is a quorum, as in etcd. */
+  private boolean hasRegistryListeners() {
+    return config.catalogue().enabled() && (dns != null || !config.dialects().isEmpty());
+  }
+
+  private void listenForClients(ClientApi api) {
     ClientServer clients =
         Futures.await(
             ClientServer.start(
@@ -237,8 +260,6 @@ public final class RunningMember implements AutoCloseable {
     closeLater("closing the client listeners", clients::stop);
     loops.connections().limit(clients.ports(), core.resources());
     clientPorts = clients.ports().subList(0, clients.ports().size() - config.dialects().size());
-    registry = api.registry().verticle();
-    parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
   }
 
   private void closeLater(String closing, Supplier<Future<?>> close) {

@@ -1,0 +1,68 @@
+package io.mooring.member;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftStatus;
+import io.vertx.core.Promise;
+
+/**
+ * Finds out whether a member that starts has a state worth serving, but no leader. A member that
+ * has never served has no such state: its empty lists would replace the copies of its clients.
+ */
+final class MissingQuorum {
+
+  /** Members that start together have elected a leader by then. */
+  private static final int ELECTION_TIMEOUTS = 3;
+
+  private final Loop loop;
+  private final Consensus consensus;
+  private final long memberId;
+  private final long electionTimeoutNs;
+  private final Promise<Boolean> missing = Promise.promise();
+
+  private MissingQuorum(MemberCore core) {
+    this.loop = core.loops().caller();
+    this.consensus = core.raft();
+    this.memberId = core.info().memberId();
+    this.electionTimeoutNs = core.config().timing().electionTimeoutNs();
+  }
+
+  /**
+   * Blocks until the member has replayed its log and waited in vain for a leader.
+   *
+   * @return false as soon as it has a leader, or its start is aborted
+   */
+  static boolean await(MemberCore core) {
+    MissingQuorum quorum = new MissingQuorum(core);
+    quorum.loop.execute(quorum::start);
+    return Futures.awaitWithoutLimit(core.fatal().or(quorum.missing.future()), "replaying the log");
+  }
+
+  private void start() {
+    consensus.linearizable(loop, Long.MAX_VALUE).onComplete(ended -> missing.tryComplete(false));
+    check(0);
+  }
+
+  private void check(int timeoutsWithoutLeader) {
+    if (missing.future().isComplete()) {
+      return;
+    }
+    boolean waitsForLeader = isReplayedWithoutLeader();
+    if (waitsForLeader && timeoutsWithoutLeader == ELECTION_TIMEOUTS) {
+      missing.complete(true);
+    } else {
+      loop.timer(electionTimeoutNs, () -> check(waitsForLeader ? timeoutsWithoutLeader + 1 : 0));
+    }
+  }
+
+  private boolean isReplayedWithoutLeader() {
+    RaftStatus status = consensus.status();
+    View view = consensus.view();
+    Member self = view.members().get(memberId);
+    boolean hasServed = self != null && self.getClientURLsCount() > 0;
+    return hasServed && status.leaderId() == 0 && view.appliedIndex() >= status.commitIndex();
+  }
+}
