@@ -93,6 +93,11 @@ final class Applications {
     return vips.stream().mapToLong(vip -> VIP_OVERHEAD_BYTES + 2L * vip.length()).sum();
   }
 
+  /** Returns whether the namespace has no instance, whatever the caller may see. */
+  boolean isEmpty(Reading reading) {
+    return !reading.view().servicesOf(namespace).iterator().hasNext();
+  }
+
   // Lists. All requests of a user for one state of the catalogue share a reply.
 
   /** Returns the whole list. */
@@ -163,7 +168,7 @@ final class Applications {
     return instanceAmong(request, all, id);
   }
 
-  private static @Nullable HttpReply instanceAmong(
+  private @Nullable HttpReply instanceAmong(
       ListRequest request, List<Service> services, String id) {
     // An Eureka instance is stored under its escaped id, and any other is listed with its own.
     List<String> storedIds = List.of(RegistryAccess.segment(id), id);
@@ -172,7 +177,9 @@ final class Applications {
         for (Instance instance : service.withId(storedId)) {
           if (request.reading().selection().has(instance)) {
             JsonObject document = Documents.of(new Named(service.fullName(), instance));
-            return request.format().instanceReply(200, document);
+            Weights weights =
+                Weights.of(names.named(request.reading().view(), namespace, service.name()));
+            return request.format().instanceReply(200, weights.applyTo(document, instance));
           }
         }
       }
@@ -208,6 +215,8 @@ final class Applications {
   }
 
   private static Stream<JsonObject> documents(Reading reading, List<Service> services) {
-    return reading.instances(services).stream().map(Documents::of);
+    Weights weights = Weights.of(services);
+    return reading.instances(services).stream()
+        .map(named -> weights.applyTo(Documents.of(named), named.instance()));
   }
 }

@@ -3,8 +3,10 @@ package io.mooring.dialect.eureka;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.History;
 import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.Encodings;
+import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Permissions;
 import io.mooring.dialect.RegistryAccess.Reading;
@@ -16,13 +18,13 @@ import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,12 +65,14 @@ final class Deltas {
   /**
    * Identifies the changes of an application: the window only gains newer ones and loses older.
    *
+   * @param newestNumber that of the newest change in the history
    * @param permissions null if the caller sees all of them, like any other such caller
    */
   private record ApplicationVersion(
-      long newestRevision, int changeCount, @Nullable Permissions permissions) {}
+      long newestNumber, int changeCount, @Nullable Permissions permissions) {}
 
   private final Namespace namespace;
+  private final FoldedNames names = new FoldedNames();
   private final Encodings<HttpReply> replies;
   private final Encodings<EncodedApplication> applications;
 
@@ -91,30 +95,14 @@ final class Deltas {
 
   private HttpReply encode(ListRequest request, Advice advice, long windowStartMs) {
     Reading reading = request.reading();
-    Map<String, List<Change>> visibleByApp = new TreeMap<>();
-    Set<String> partlyHiddenApps = new HashSet<>();
-    for (Change change : newestFirst(reading.view().history(), windowStartMs)) {
-      String app = Documents.appOf(change.service());
-      Change visible = reading.visible(change, namespace);
-      if (visible != null) {
-        visibleByApp.computeIfAbsent(app, any -> new ArrayList<>()).add(visible);
-      }
-      if (!change.equals(visible)) {
-        partlyHiddenApps.add(app);
-      }
-    }
-
     List<EncodedApplication> encoded = new ArrayList<>();
-    visibleByApp.forEach(
-        (app, changes) -> {
-          Permissions permissions = partlyHiddenApps.contains(app) ? reading.permissions() : null;
-          encoded.add(
-              applications.get(
-                  new ApplicationKey(request.format(), app),
-                  new ApplicationVersion(changes.get(0).revision(), changes.size(), permissions),
-                  () -> request.encode(app, latestStates(changes))));
-        });
-
+    changesByApplication(reading, windowStartMs)
+        .forEach(
+            (app, changes) -> {
+              if (!changes.newestFirst.isEmpty()) {
+                encoded.add(encode(request, app, changes));
+              }
+            });
     String hashCode =
         switch (advice) {
           case COMPARE -> StatusCounts.of(reading.count(namespace)).toHashCode();
@@ -124,42 +112,98 @@ final class Deltas {
     return request.format().listReply(reading.view().revision(), hashCode, encoded);
   }
 
-  private static List<Change> newestFirst(History history, long fromMs) {
-    List<Change> changes = new ArrayList<>();
+  private Map<String, Changes> changesByApplication(Reading reading, long windowStartMs) {
+    History history = reading.view().history();
+    Map<String, Changes> byApplication = new TreeMap<>();
     for (long number = history.end() - 1; number >= history.start(); number--) {
       Change change = history.get(number);
-      if (change.unixMs() < fromMs) {
+      if (change.unixMs() < windowStartMs) {
         break;
       }
-      changes.add(change);
-    }
-    return changes;
-  }
-
-  /**
-   * Returns each instance once. Those that left come first: JavaScript's client tells instances
-   * apart by their addresses, and would otherwise remove a successor at the same one.
-   */
-  private static Stream<JsonObject> latestStates(List<Change> newestFirst) {
-    Set<String> ids = new HashSet<>();
-    List<Change> departures = new ArrayList<>();
-    List<Change> others = new ArrayList<>();
-    for (Change change : newestFirst) {
-      if (!ids.add(change.instance().id())) {
-        continue;
-      }
-      if (change.after() == null) {
-        departures.add(change);
-      } else {
-        others.add(change);
+      if (change.service().namespace().equals(namespace)) {
+        byApplication
+            .computeIfAbsent(Documents.appOf(change.service()), app -> new Changes())
+            .addOlder(number, change, reading.visible(change, namespace));
       }
     }
-    List<Change> ordered = new ArrayList<>(departures);
-    ordered.addAll(others);
-    return ordered.stream().map(Deltas::document);
+    return byApplication;
   }
 
-  private static JsonObject document(Change change) {
-    return Documents.of(new Named(change.service(), change.instance()), ActionType.of(change));
+  private EncodedApplication encode(ListRequest request, String app, Changes changes) {
+    Reading reading = request.reading();
+    String service = changes.newestFirst.get(0).service().name();
+    List<Service> services = names.named(reading.view(), namespace, service);
+    boolean sameForAllCallers = changes.allVisible && !changes.mayHaveSwitchedWeights;
+    ApplicationVersion version =
+        new ApplicationVersion(
+            changes.newestNumber, changes.count, sameForAllCallers ? null : reading.permissions());
+    return applications.get(
+        new ApplicationKey(request.format(), app),
+        version,
+        () -> {
+          List<Entry> entries = changes.latestStates();
+          if (changes.mayHaveSwitchedWeights) {
+            addUnchanged(entries, reading.instances(services));
+          }
+          Weights weights = Weights.of(services);
+          return request.encode(app, entries.stream().map(entry -> entry.document(weights)));
+        });
+  }
+
+  private static void addUnchanged(List<Entry> entries, List<Named> all) {
+    Set<String> changedIds = new HashSet<>();
+    entries.forEach(entry -> changedIds.add(entry.named.instance().id()));
+    for (Named named : all) {
+      if (!changedIds.contains(named.instance().id())) {
+        entries.add(new Entry(named, ActionType.MODIFIED));
+      }
+    }
+  }
+
+  /** An instance in a delta. */
+  private record Entry(Named named, ActionType action) {
+
+    JsonObject document(Weights weights) {
+      return weights.applyTo(Documents.of(named, action), named.instance());
+    }
+  }
+
+  /** The changes of one application within the window. */
+  private static final class Changes {
+
+    /** Those that the caller sees. */
+    final List<Change> newestFirst = new ArrayList<>();
+
+    long newestNumber;
+    int count;
+    boolean allVisible = true;
+    boolean mayHaveSwitchedWeights;
+
+    void addOlder(long number, Change change, @Nullable Change visible) {
+      newestNumber = Math.max(newestNumber, number);
+      count++;
+      allVisible &= change.equals(visible);
+      mayHaveSwitchedWeights |= Weights.mayBeSwitchedBy(change);
+      if (visible != null) {
+        newestFirst.add(visible);
+      }
+    }
+
+    /**
+     * Returns each instance once. Those that left come first: JavaScript's client tells instances
+     * apart by their addresses, and would otherwise remove a successor at the same one.
+     */
+    List<Entry> latestStates() {
+      Set<String> ids = new HashSet<>();
+      List<Entry> entries = new ArrayList<>();
+      for (Change change : newestFirst) {
+        if (ids.add(change.instance().id())) {
+          entries.add(
+              new Entry(new Named(change.service(), change.instance()), ActionType.of(change)));
+        }
+      }
+      entries.sort(Comparator.comparing(entry -> entry.action != ActionType.DELETED));
+      return entries;
+    }
   }
 }

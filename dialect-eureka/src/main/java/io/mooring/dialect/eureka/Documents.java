@@ -108,6 +108,7 @@ final class Documents {
         .put("dataCenterInfo", Registration.ownDataCenter())
         .put("leaseInfo", Registration.defaultLease())
         .put("homePageUrl", homePage)
+        .put("healthCheckUrl", homePage + "actuator/health") // Spring Boot Admin requires one
         .put("vipAddress", named.service().name())
         .put("secureVipAddress", named.service().name())
         .put("isCoordinatingDiscoveryServer", "false");

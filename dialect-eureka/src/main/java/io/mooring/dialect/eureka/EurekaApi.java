@@ -24,9 +24,10 @@ final class EurekaApi implements WebApi {
 
   private final RouteTable routes = new RouteTable();
 
-  EurekaApi(ReadRoutes reads, WriteRoutes writes) {
+  EurekaApi(ReadRoutes reads, WriteRoutes writes, HealthRoutes health) {
     reads.addTo(routes);
     writes.addTo(routes);
+    health.addTo(routes);
   }
 
   @Override

@@ -23,24 +23,27 @@ public final class EurekaDialect implements Dialect {
   @Override
   public ApiFactory open(Settings settings) {
     Namespace namespace = settings.namespace();
-    ReadRoutes.Shared lists =
-        new ReadRoutes.Shared(
-            new Applications(namespace, settings.budget()),
-            new Deltas(namespace, settings.budget()),
-            new DeltaCoverage());
     List<PeerClient.Address> peers =
         Stream.of(settings.option(EurekaFlags.PEERS).split(","))
             .filter(url -> !url.isEmpty())
             .map(PeerClient.Address::parse)
             .toList();
+    ReadRoutes.Shared lists =
+        new ReadRoutes.Shared(
+            new Applications(namespace, settings.budget()),
+            new Deltas(namespace, settings.budget()),
+            new DeltaCoverage(),
+            /* hasPeers= */ !peers.isEmpty());
     return (registry, loop) -> {
       if (loop.isFirst()) {
         lists.coverage().completeSinceMs(registry.view().history(), registry.unixMs());
         peers.forEach(address -> replicate(registry, loop, namespace, address));
       }
+      Instances instances = new Instances(registry, namespace);
       return new EurekaApi(
           new ReadRoutes(registry, loop, lists),
-          new WriteRoutes(new Instances(registry, namespace)));
+          new WriteRoutes(instances, new PeerBatch(instances, loop)),
+          new HealthRoutes(registry));
     };
   }
 

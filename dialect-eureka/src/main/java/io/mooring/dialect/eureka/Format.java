@@ -7,6 +7,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Consumer;
 
 /**
@@ -48,7 +49,7 @@ record Format(Syntax syntax, Coding coding) {
 
   /** Returns the uncompressed format. As in Eureka it is XML, unless the request asks for JSON. */
   static Format of(Exchange request) {
-    boolean acceptsJson = request.header("Accept").contains("json");
+    boolean acceptsJson = request.header("Accept").toLowerCase(Locale.ROOT).contains("json");
     return new Format(acceptsJson ? Syntax.JSON : Syntax.XML, Coding.IDENTITY);
   }
 

@@ -35,7 +35,7 @@ record InstanceDetails(
     Sender sender) {
 
   /** What a heartbeat needs of the details. The catalogue caches it, so that none parses JSON. */
-  record Summary(long dirtyMs, Sender sender, Status status) {
+  record Summary(long dirtyMs, int intervalSeconds, Sender sender, Status status) {
 
     /** Returns null for an instance of another protocol. */
     static @Nullable Summary of(@Nullable Instance instance) {
@@ -47,7 +47,11 @@ record InstanceDetails(
 
     private static Summary parse(JsonObject json) {
       InstanceDetails details = InstanceDetails.parse(json);
-      return new Summary(details.dirtyMs, details.sender, details.status());
+      Fields lease = Fields.tolerant(details.fields, Fields.Names.EXACT).object("leaseInfo");
+      long interval =
+          lease.number(
+              "renewalIntervalInSecs", 1, Integer.MAX_VALUE, Registration.DEFAULT_INTERVAL_SECONDS);
+      return new Summary(details.dirtyMs, (int) interval, details.sender, details.status());
     }
   }
 
@@ -90,6 +94,10 @@ record InstanceDetails(
 
   InstanceDetails withOverride(InstanceStatus next) {
     return new InstanceDetails(fields, ownStatus, next, dirtyMs, registeredMs, sender);
+  }
+
+  InstanceDetails withOwnStatus(InstanceStatus next) {
+    return new InstanceDetails(fields, next, override, dirtyMs, registeredMs, sender);
   }
 
   InstanceDetails withSender(Sender next) {

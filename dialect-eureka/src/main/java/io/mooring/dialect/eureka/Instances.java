@@ -1,5 +1,6 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Instance;
@@ -17,6 +18,8 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * takes it over from a peer, which is how a service moves here.
  */
 final class Instances {
+
+  /** Beyond a usual election, a heartbeat is refused at once: waiting makes its client back off. */
+  private static final long MAX_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** How a call has ended, unless it has failed. */
   enum Outcome {
@@ -99,10 +105,15 @@ final class Instances {
     return name;
   }
 
-  /** Returns the document that this member has of an instance, or null. Checks no permission. */
-  @Nullable JsonObject document(InstanceName name) {
-    Instance instance = registry.view().instance(name);
-    return instance == null ? null : Documents.of(new Named(name.service(), instance));
+  /** Returns the document of an instance, unless it is gone or the requester may not read it. */
+  Future<Optional<JsonObject>> document(Requester requester, InstanceName name) {
+    return registry
+        .read(requester, Consistency.LOCAL)
+        .map(
+            reading ->
+                Optional.ofNullable(reading.view().instance(name))
+                    .filter(reading.selection()::has)
+                    .map(instance -> Documents.of(new Named(name.service(), instance))));
   }
 
   // Registrations.
@@ -127,6 +138,11 @@ final class Instances {
       if (stored.dirtyMs() > dirtyMs) {
         return own.ownLease(sent.ttlSeconds()); // as in Eureka, the newer document stays
       }
+      if (stored.dirtyMs() == dirtyMs
+          && sender == Sender.PEER
+          && stored.sender() == Sender.CLIENT) {
+        return echoed(name, stored, sent);
+      }
       // An override outlasts registrations, except that a peer knows best about its own instances.
       boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
       if (stored.hasOverride() && !bothOfPeer) {
@@ -138,6 +154,18 @@ final class Instances {
     return new InstanceDetails(sent.fields(), ownStatus, override, dirtyMs, registeredMs, sender)
         .storeIn(Draft.of(name, EurekaFlags.NAME, sent.endpoints(), sent.metadata()))
         .ownLease(sent.ttlSeconds());
+  }
+
+  /**
+   * A server returns the document that {@link Peer} has sent when its metadata are changed there.
+   * That document has another lease, and the result of the override as its status.
+   */
+  private static Draft echoed(InstanceName name, InstanceDetails stored, Registration sent) {
+    Registration registered = Registration.parse(stored.fields());
+    return stored
+        .withSender(Sender.PEER)
+        .storeIn(Draft.of(name, EurekaFlags.NAME, registered.endpoints(), sent.metadata()))
+        .ownLease(Math.max(registered.ttlSeconds(), sent.ttlSeconds()));
   }
 
   /** The status in a peer's document is the result of its override. */
@@ -153,9 +181,14 @@ final class Instances {
    * Renews the lease. It writes nothing, unless the instance has just left its Eureka server.
    *
    * <p>This member may not have applied a registration that another has confirmed. So before it
-   * answers {@link Outcome#NOT_FOUND} it looks again, after a linearizable read.
+   * answers {@link Outcome#NOT_FOUND} it looks again, after a linearizable read. A renewal checks
+   * the permission itself; a miss checks it, too, so that no answer tells a stranger which
+   * instances exist (G9).
    */
   Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
+    if (registry.leaderlessNs() > MAX_LEADERLESS_NS) {
+      return Future.failedFuture(EtcdError.NO_LEADER.exception());
+    }
     return renew(requester, name, registry.view(), sent)
         .compose(
             outcome -> {
@@ -163,7 +196,9 @@ final class Instances {
                 return Future.succeededFuture(outcome);
               }
               return registry
-                  .read(requester, Consistency.LINEARIZABLE)
+                  .instances()
+                  .requireWrite(requester, name)
+                  .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
                   .compose(reading -> renew(requester, name, reading.view(), sent));
             });
   }
@@ -210,9 +245,33 @@ final class Instances {
         .map(Outcome::doneIf);
   }
 
-  /** Sets the override, or removes it for {@link InstanceStatus#NO_OVERRIDE}. */
-  Future<Outcome> override(Requester requester, InstanceName name, InstanceStatus status) {
-    return updateDetails(requester, name, details -> details.withOverride(status));
+  /**
+   * Sets the override. As in Eureka, {@code UP} also ends an own {@code STARTING} or {@code DOWN},
+   * until the next registration: that is how some applications report that they are ready.
+   */
+  Future<Outcome> setOverride(Requester requester, InstanceName name, InstanceStatus status) {
+    return updateDetails(
+        requester,
+        name,
+        details -> {
+          boolean becomesReady = status == InstanceStatus.UP && !details.ownStatus().isReady();
+          return (becomesReady ? details.withOwnStatus(status) : details).withOverride(status);
+        });
+  }
+
+  /**
+   * Removes the override.
+   *
+   * @param status replaces the own status until the next registration; {@code UNKNOWN} leaves it
+   */
+  Future<Outcome> deleteOverride(Requester requester, InstanceName name, InstanceStatus status) {
+    return updateDetails(
+        requester,
+        name,
+        details -> {
+          InstanceDetails cleared = details.withOverride(InstanceStatus.NO_OVERRIDE);
+          return status == InstanceStatus.UNKNOWN ? cleared : cleared.withOwnStatus(status);
+        });
   }
 
   /** Adds or replaces entries of the metadata, until the instance's next registration. */

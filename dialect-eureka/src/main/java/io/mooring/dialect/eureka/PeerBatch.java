@@ -3,6 +3,7 @@ package io.mooring.dialect.eureka;
 import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.eureka.Instances.Heartbeat;
 import io.mooring.dialect.eureka.Instances.Outcome;
 import io.mooring.registry.json.Fields;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +36,9 @@ final class PeerBatch {
 
   /** Eureka sends at most 250 by default. */
   static final int MAX_ITEMS = 1_000;
+
+  private static final long WARNING_PAUSE_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final int MAX_LOGGED_CHARS = 200;
 
   /** What an item does. */
   enum Action {
@@ -92,10 +97,14 @@ final class PeerBatch {
   }
 
   private final Instances instances;
+  private final DialectLoop loop;
+  private long quietUntilNs;
 
   /** Creates the receiver of a loop. */
-  PeerBatch(Instances instances) {
+  PeerBatch(Instances instances, DialectLoop loop) {
     this.instances = instances;
+    this.loop = loop;
+    this.quietUntilNs = loop.nowNs();
   }
 
   /** Returns the items of a batch, or throws an {@link EtcdException} if it is none. */
@@ -127,35 +136,43 @@ final class PeerBatch {
 
   private Future<JsonObject> apply(Requester requester, Item item) {
     InstanceName name = instances.nameOf(item.app, item.id);
+    InstanceStatus status =
+        Objects.requireNonNullElse(item.heartbeat.status(), InstanceStatus.UNKNOWN);
     Future<Outcome> outcome =
         switch (item.action) {
           case REGISTER ->
               instances.register(requester, Objects.requireNonNull(item.registration), Sender.PEER);
           case HEARTBEAT -> instances.heartbeat(requester, name, item.heartbeat);
           case CANCEL -> instances.cancel(requester, name, Sender.PEER);
-          case SET_OVERRIDE ->
-              instances.override(
-                  requester,
-                  name,
-                  Objects.requireNonNullElse(item.heartbeat.status(), InstanceStatus.NO_OVERRIDE));
-          case DELETE_OVERRIDE -> instances.override(requester, name, InstanceStatus.NO_OVERRIDE);
+          case SET_OVERRIDE -> instances.setOverride(requester, name, status);
+          case DELETE_OVERRIDE -> instances.deleteOverride(requester, name, status);
         };
-    return outcome.map(ended -> resultOf(name, ended));
+    return outcome.compose(ended -> resultOf(requester, name, ended));
   }
 
-  private JsonObject resultOf(InstanceName name, Outcome outcome) {
+  private Future<JsonObject> resultOf(Requester requester, InstanceName name, Outcome outcome) {
     JsonObject result = JsonObject.of("statusCode", outcome.statusCode());
-    if (outcome == Outcome.OUTDATED) {
-      result.put("responseEntity", instances.document(name));
+    if (outcome != Outcome.OUTDATED) {
+      return Future.succeededFuture(result);
     }
-    return result;
+    return instances
+        .document(requester, name)
+        .map(newer -> newer.map(document -> result.put("responseEntity", document)).orElse(result));
   }
 
+  /** The server ignores such a result, so only this log tells why an instance is missing here. */
   private Future<JsonObject> resultOfRefusal(String instance, Throwable cause) {
     if (!(cause instanceof EtcdException refusal) || !Refusals.isAboutInstance(refusal.error())) {
       return Future.failedFuture(cause);
     }
-    LOG.debug("an item of a peer's batch was refused: {}: {}", instance, refusal.error().text());
+    if (loop.nowNs() - quietUntilNs >= 0) {
+      quietUntilNs = loop.nowNs() + WARNING_PAUSE_NS;
+      String name = instance.substring(0, Math.min(instance.length(), MAX_LOGGED_CHARS));
+      LOG.warn(
+          "eureka: an item of a peer for {} was refused: {}",
+          name.replaceAll("\\p{Cc}", " "),
+          refusal.error().text());
+    }
     return Future.succeededFuture(JsonObject.of("statusCode", 400));
   }
 }

@@ -51,7 +51,8 @@ final class PeerQueue implements CatalogueCursor.Follower {
   /** Changes that wait for a server that is away; beyond that, the next round repairs. */
   static final int MAX_CHANGES = 10_000;
 
-  private static final long ROUND_MS =
+  /** The server gets each instance with the default lease, so none is renewed less often. */
+  private static final long MAX_INTERVAL_MS =
       TimeUnit.SECONDS.toMillis(Registration.DEFAULT_INTERVAL_SECONDS);
 
   /** An item of a batch, with the instance as it was when the item was queued. */
@@ -85,7 +86,8 @@ final class PeerQueue implements CatalogueCursor.Follower {
 
   private Action roundAction = Action.HEARTBEAT;
   private Action nextRoundAction = Action.HEARTBEAT;
-  private long nextRoundMs;
+  private long roundIntervalMs = MAX_INTERVAL_MS;
+  private long lastRoundMs;
 
   PeerQueue(Namespace namespace) {
     this.namespace = namespace;
@@ -135,19 +137,39 @@ final class PeerQueue implements CatalogueCursor.Follower {
     return newer;
   }
 
-  /** Queues all instances, unless the last round is recent or has not ended. */
+  /**
+   * Queues the instances whose heartbeats are due, unless the last round has not ended. Each keeps
+   * its own interval, since a server that gets fewer heartbeats than it expects stops expiring any
+   * instance. Rounds follow each other at the shortest interval.
+   */
   void beginRoundIfDue(CatalogueView view, long nowMs) {
-    if (!round.isEmpty() || nowMs < nextRoundMs) {
+    if (!round.isEmpty() || nowMs / roundIntervalMs == lastRoundMs / roundIntervalMs) {
       return;
     }
-    nextRoundMs = nowMs + ROUND_MS;
     roundAction = nextRoundAction;
     nextRoundAction = Action.HEARTBEAT;
+    roundIntervalMs = MAX_INTERVAL_MS;
     for (Service service : view.servicesOf(namespace)) {
       for (Instance instance : service.allInstances()) {
-        round.add(new InstanceName(service.fullName(), instance.id()));
+        if (isFromPeer(instance)) {
+          continue;
+        }
+        long intervalMs = intervalMsOf(instance);
+        roundIntervalMs = Math.min(roundIntervalMs, intervalMs);
+        if (roundAction != Action.HEARTBEAT || nowMs / intervalMs != lastRoundMs / intervalMs) {
+          round.add(new InstanceName(service.fullName(), instance.id()));
+        }
       }
     }
+    lastRoundMs = nowMs;
+  }
+
+  private static long intervalMsOf(Instance instance) {
+    InstanceDetails.Summary details = InstanceDetails.Summary.of(instance);
+    if (details == null) {
+      return MAX_INTERVAL_MS;
+    }
+    return Math.min(MAX_INTERVAL_MS, TimeUnit.SECONDS.toMillis(details.intervalSeconds()));
   }
 
   // Batches.

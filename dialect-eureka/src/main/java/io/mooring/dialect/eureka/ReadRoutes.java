@@ -1,6 +1,8 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.History;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
@@ -24,7 +26,8 @@ final class ReadRoutes {
   private static final long MAX_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(10);
 
   /** What the loops of a member share. */
-  record Shared(Applications applications, Deltas deltas, DeltaCoverage coverage) {}
+  record Shared(
+      Applications applications, Deltas deltas, DeltaCoverage coverage, boolean hasPeers) {}
 
   /** Looks for one application or instance, on a reader thread. */
   @FunctionalInterface
@@ -38,6 +41,7 @@ final class ReadRoutes {
   private final Applications applications;
   private final Deltas deltas;
   private final DeltaCoverage coverage;
+  private final boolean hasPeers;
 
   ReadRoutes(RegistryAccess registry, DialectLoop loop, Shared shared) {
     this.registry = registry;
@@ -45,6 +49,7 @@ final class ReadRoutes {
     this.applications = shared.applications;
     this.deltas = shared.deltas;
     this.coverage = shared.coverage;
+    this.hasPeers = shared.hasPeers;
   }
 
   void addTo(RouteTable routes) {
@@ -58,8 +63,20 @@ final class ReadRoutes {
   }
 
   private Future<HttpReply> all(Exchange exchange) {
+    String address = exchange.caller();
     return readList(exchange, Format.ofList(exchange))
-        .compose(request -> applications.all(loop, request));
+        .compose(
+            request -> {
+              if (hasPeers && applications.isEmpty(request.reading())) {
+                // An Eureka server that starts copies the list of any peer, and would stay empty.
+                throw Exchange.error(Code.UNAVAILABLE, "no peer has sent its instances yet");
+              }
+              long nowMs = registry.unixMs();
+              Future<HttpReply> list = applications.all(loop, request);
+              return isCurrent()
+                  ? list.onSuccess(sent -> coverage.listAnswered(address, nowMs))
+                  : list;
+            });
   }
 
   private Future<HttpReply> delta(Exchange exchange) {
@@ -67,14 +84,29 @@ final class ReadRoutes {
       throw EtcdError.NO_LEADER.exception();
     }
     String address = exchange.caller();
-    return readList(exchange, Format.ofList(exchange))
-        .compose(
-            request -> {
-              long nowMs = registry.unixMs();
-              Advice advice =
-                  coverage.adviceFor(address, request.reading().view().history(), nowMs);
-              return deltas.delta(loop, request, advice, nowMs);
-            });
+    return readList(exchange, Format.ofList(exchange)).compose(request -> delta(request, address));
+  }
+
+  private Future<HttpReply> delta(ListRequest request, String address) {
+    long nowMs = registry.unixMs();
+    History history = request.reading().view().history();
+    long sinceOutageNs = registry.sinceOutageNs(DeltaCoverage.LONG_OUTAGE_NS);
+    Advice advice = coverage.adviceFor(address, history, sinceOutageNs, nowMs);
+    if (isCurrent()) {
+      return deltas
+          .delta(loop, request, advice, nowMs)
+          .onSuccess(sent -> coverage.deltaAnswered(address, nowMs));
+    }
+    if (advice == Advice.RESYNC) {
+      // The client would replace its copy with a list that may be older.
+      throw EtcdError.NO_LEADER.exception();
+    }
+    return deltas.delta(loop, request, advice, nowMs);
+  }
+
+  /** Returns whether this member follows the cluster, as far as it can tell. */
+  private boolean isCurrent() {
+    return registry.leaderId() != 0;
   }
 
   private Future<HttpReply> withVip(Exchange exchange, VipField field) {

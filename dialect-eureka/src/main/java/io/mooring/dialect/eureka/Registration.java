@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An instance as a client sends it.
@@ -88,7 +89,12 @@ record Registration(
 
   /** Reads the {@code lastDirtyTimestamp} of a document or a heartbeat; 0 if there is none. */
   static long dirtyMsOf(Fields sent) {
-    return sent.number("lastDirtyTimestamp", 0, Long.MAX_VALUE, 0);
+    // Some clients send nanoseconds, which have more digits than a number in a range may have.
+    long dirtyMs = sent.number("lastDirtyTimestamp", 0);
+    if (dirtyMs < 0) {
+      throw Exchange.invalid("lastDirtyTimestamp must not be negative");
+    }
+    return dirtyMs;
   }
 
   /** Returns the TTL of its lease. */
@@ -97,7 +103,9 @@ record Registration(
     long duration = lease.getLong("durationInSecs");
     long interval = lease.getLong("renewalIntervalInSecs");
     // Eureka's leases last twice their duration, on which settings with a short duration rely.
-    return Math.min(2 * duration, Math.max(duration, 3 * interval));
+    long ttl = Math.min(2 * duration, Math.max(duration, 3 * interval));
+    // Whatever its duration is, an instance that keeps its interval must not expire.
+    return Math.max(ttl, (3 * interval + 1) / 2);
   }
 
   /** Returns its URLs. Clients call the host name; DNS takes the IP address of the first. */
@@ -105,8 +113,8 @@ record Registration(
     JsonObject plainPort = fields.getJsonObject("port");
     JsonObject securePort = fields.getJsonObject("securePort");
     boolean secure = isEnabled(securePort);
-    String host = fields.getString("hostName");
-    String ip = fields.getString("ipAddr");
+    String host = fields.getString("hostName").strip();
+    String ip = fields.getString("ipAddr").strip();
     List<String> urls = new ArrayList<>();
     if (!ip.equals(host) && new Endpoint("", ip, 0).ip() != null) {
       urls.add(url("tcp", ip, secure ? securePort : plainPort));
@@ -199,10 +207,23 @@ record Registration(
       enabled = new Fields(port, SYNTAX).text("@enabled");
       number = port.getValue("$");
     }
-    Fields named = new Fields(new JsonObject().put(name, number), SYNTAX); // for the message
-    return port(
-        (int) named.number(name, 0, MAX_PORT, defaults.getInteger("$")),
-        enabled.isEmpty() ? isEnabled(defaults) : Boolean.parseBoolean(enabled));
+    boolean isEnabled =
+        enabled.isEmpty()
+            ? isEnabled(defaults)
+            : enabled.equals("1") || Boolean.parseBoolean(enabled);
+    if (!isEnabled && String.valueOf(number).equals("-1")) {
+      number = null; // some clients have no other way to say that they have no such port
+    }
+    return port((int) wholeNumber(name, number, MAX_PORT, defaults.getInteger("$")), isEnabled);
+  }
+
+  /** Like Eureka's decoder, it takes 90.0 for 90. */
+  private static long wholeNumber(String name, @Nullable Object value, long max, long absent) {
+    Object whole = value;
+    if (value instanceof Double fraction && fraction == Math.rint(fraction)) {
+      whole = fraction.longValue();
+    }
+    return new Fields(new JsonObject().put(name, whole), SYNTAX).number(name, 0, max, absent);
   }
 
   private static JsonObject dataCenterOf(Fields sent) {
@@ -237,7 +258,7 @@ record Registration(
 
   /** As in Eureka, 0 stands for the default. */
   private static long seconds(Fields lease, String name, long defaultSeconds) {
-    long seconds = lease.number(name, 0, Integer.MAX_VALUE, 0);
+    long seconds = wholeNumber(name, lease.value(name), Integer.MAX_VALUE, 0);
     return seconds == 0 ? defaultSeconds : Math.min(MAX_SECONDS, seconds);
   }
 

@@ -11,7 +11,9 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** The routes that register, renew and change instances. Confined to one client loop. */
 final class WriteRoutes {
@@ -29,9 +31,9 @@ final class WriteRoutes {
   private final Instances instances;
   private final PeerBatch batches;
 
-  WriteRoutes(Instances instances) {
+  WriteRoutes(Instances instances, PeerBatch batches) {
     this.instances = instances;
-    this.batches = new PeerBatch(instances);
+    this.batches = batches;
   }
 
   void addTo(RouteTable routes) {
@@ -45,7 +47,7 @@ final class WriteRoutes {
   }
 
   private Future<HttpReply> register(Exchange exchange) {
-    String mediaType = exchange.header("Content-Type");
+    String mediaType = exchange.header("Content-Type").toLowerCase(Locale.ROOT);
     JsonObject body;
     if (mediaType.contains("json")) {
       body = exchange.json();
@@ -77,14 +79,22 @@ final class WriteRoutes {
     Heartbeat sent = Heartbeat.parse(new Fields(query, Registration.SYNTAX), senderOf(exchange));
     return instances
         .heartbeat(exchange.requester(), name, sent)
-        .map(
+        .compose(
             outcome -> {
-              JsonObject newer = outcome == Outcome.OUTDATED ? instances.document(name) : null;
-              if (newer == null) {
-                return withoutBody(outcome);
+              if (outcome != Outcome.OUTDATED) {
+                return Future.succeededFuture(withoutBody(outcome));
               }
-              return Format.of(exchange).instanceReply(outcome.statusCode(), newer);
+              return instances
+                  .document(exchange.requester(), name)
+                  .map(newer -> outdated(exchange, newer));
             });
+  }
+
+  private static HttpReply outdated(Exchange exchange, Optional<JsonObject> newer) {
+    int status = Outcome.OUTDATED.statusCode();
+    return newer
+        .map(document -> Format.of(exchange).instanceReply(status, document))
+        .orElse(HttpReply.empty(status));
   }
 
   private Future<HttpReply> cancel(Exchange exchange) {
@@ -99,13 +109,14 @@ final class WriteRoutes {
       throw Exchange.invalid("value must be one of " + List.of(InstanceStatus.values()));
     }
     return instances
-        .override(exchange.requester(), nameOf(exchange), status)
+        .setOverride(exchange.requester(), nameOf(exchange), status)
         .map(WriteRoutes::withoutBody);
   }
 
   private Future<HttpReply> deleteOverride(Exchange exchange) {
+    InstanceStatus status = InstanceStatus.orUnknown(exchange.parameter("value"));
     return instances
-        .override(exchange.requester(), nameOf(exchange), InstanceStatus.NO_OVERRIDE)
+        .deleteOverride(exchange.requester(), nameOf(exchange), status)
         .map(WriteRoutes::withoutBody);
   }
 

@@ -1,10 +1,13 @@
 package io.mooring.dialect.eureka;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.json.JsonObject;
 import java.io.StringReader;
+import java.nio.charset.Charset;
+import java.util.regex.Pattern;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
@@ -17,6 +20,9 @@ import javax.xml.stream.XMLStreamReader;
 final class XmlReader {
 
   private static final int MAX_DEPTH = 8;
+  private static final int MAX_DECLARATION_BYTES = 100;
+  private static final Pattern DECLARES_LATIN_1 =
+      Pattern.compile("<\\?xml[^>]*encoding=[\"']ISO-8859-1[\"']", Pattern.CASE_INSENSITIVE);
 
   private XmlReader() {}
 
@@ -30,7 +36,7 @@ final class XmlReader {
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
     // It gets text and not bytes, since the parser prints to standard error what it cannot decode.
-    String text = new String(xml, UTF_8).replaceFirst("^\uFEFF", "");
+    String text = new String(xml, charsetOf(xml)).replaceFirst("^\uFEFF", "");
     if (text.contains("<!DOCTYPE")) {
       throw Exchange.invalid("the XML must not have a DOCTYPE");
     }
@@ -41,6 +47,12 @@ final class XmlReader {
     } catch (XMLStreamException e) {
       throw Exchange.invalid("the body is not well-formed XML");
     }
+  }
+
+  /** A document is UTF-8, unless it declares the one other encoding that clients use. */
+  private static Charset charsetOf(byte[] xml) {
+    String start = new String(xml, 0, Math.min(xml.length, MAX_DECLARATION_BYTES), ISO_8859_1);
+    return DECLARES_LATIN_1.matcher(start).lookingAt() ? ISO_8859_1 : UTF_8;
   }
 
   /** Reads the element that has just begun, as a string or an object. */

@@ -143,6 +143,26 @@ class PeerTest implements Peer.Server {
   }
 
   @Test
+  void eachInstanceIsRenewedAtItsOwnInterval() {
+    put("quick", "", ",'leaseInfo':{'renewalIntervalInSecs':5}");
+    answer(200);
+    put("usual");
+    answer(200);
+    tick(30);
+    answer(200);
+
+    List<String> sent = new ArrayList<>();
+    for (int second = 0; second < 60; second++) {
+      tick(1);
+      if (!underWay.isEmpty()) {
+        sent.addAll(answer(200));
+      }
+    }
+    assertThat(sent).filteredOn("Heartbeat quick"::equals).hasSize(12);
+    assertThat(sent).filteredOn("Heartbeat usual"::equals).hasSize(2);
+  }
+
+  @Test
   void aBatchThatFailsIsRepeatedOnTicksWithTheNewestState() {
     put("a");
     fail();

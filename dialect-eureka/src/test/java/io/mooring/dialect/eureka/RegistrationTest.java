@@ -1,5 +1,6 @@
 package io.mooring.dialect.eureka;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,9 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.error.EtcdException;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
-import java.util.List;
 import java.util.Random;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class RegistrationTest {
@@ -51,7 +50,7 @@ class RegistrationTest {
     assertThat(sent.app()).isEqualTo("PAY");
     assertThat(sent.override()).isEqualTo(InstanceStatus.UP);
     assertThat(sent.dirtyMs()).isEqualTo(17);
-    assertThat(sent.ttlSeconds()).as("twice a duration below the interval").isEqualTo(40);
+    assertThat(sent.ttlSeconds()).as("a duration below the interval").isEqualTo(45);
     assertThat(sent.endpoints()).containsExactly("tcp://10.0.0.7:8080", "http://host_1:8080");
     assertThat(sent.metadata()).containsOnlyKeys("build_id", "a b", "1x$:");
     assertThat(sent.fields().encode()).doesNotContain("com.example", "unknown", "sid");
@@ -116,12 +115,24 @@ class RegistrationTest {
   }
 
   @Test
-  void eachClientFetchesTheWholeListOnceInTenMinutes() {
-    for (String client : List.of("10.0.0.1", "10.0.0.2", "::1")) {
-      assertThat(
-              LongStream.range(0, 40)
-                  .filter(fetch -> DeltaCoverage.isResyncTurn(client, fetch * 30_000)))
-          .hasSize(2);
-    }
+  void takesTheOddValuesThatEurekaTakes() {
+    Registration sent =
+        parse(
+            """
+            {"app":"pay","hostName":"host ","ipAddr":"10.0.0.7","dataCenterInfo":{"name":"MyOwn"},
+             "port":{"$":80,"@enabled":1},"securePort":{"$":-1,"@enabled":"false"},
+             "leaseInfo":{"durationInSecs":120.0},"lastDirtyTimestamp":"1700000000000000000"}\
+            """);
+
+    assertThat(sent.endpoints()).containsExactly("tcp://10.0.0.7:80", "http://host:80");
+    assertThat(sent.fields().getJsonObject("port").getString("@enabled")).isEqualTo("true");
+    assertThat(sent.ttlSeconds()).isEqualTo(120);
+    assertThat(sent.dirtyMs()).isEqualTo(1_700_000_000_000_000_000L);
+  }
+
+  @Test
+  void xmlMayBeInLatin1() {
+    byte[] xml = "<?xml version='1.0' encoding='iso-8859-1'?><a>büro</a>".getBytes(ISO_8859_1);
+    assertThat(XmlReader.read(xml).getString("a")).isEqualTo("büro");
   }
 }

@@ -5,23 +5,29 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import io.mooring.MooringMember;
+import io.mooring.api.testing.Covers;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -109,6 +115,100 @@ class EurekaIT {
   }
 
   @Test
+  @Covers("G1")
+  void aStatusCallDoesWhatItSaysUntilTheNextRegistration() {
+    eureka.register(instance("pay", "a").put("status", "STARTING"));
+    eureka.register(instance("pay", "b").put("status", "OUT_OF_SERVICE"));
+    assertThat(eureka.code("PUT apps/pay/a/status?value=UP")).isEqualTo(200);
+    assertThat(eureka.code("DELETE apps/pay/b/status?value=UP")).isEqualTo(200);
+    assertThat(eureka.code("PUT apps/pay/a?status=STARTING&lastDirtyTimestamp=100")).isEqualTo(200);
+    assertThat(eureka.each("apps", "status")).containsExactly("a UP", "b UP");
+
+    eureka.register(instance("pay", "a").put("status", "DOWN").put("lastDirtyTimestamp", 101));
+    assertThat(eureka.each("apps", "status")).containsExactly("a DOWN", "b UP");
+  }
+
+  @Test
+  @Covers("G1")
+  void anOperatorsWeightMakesAllInstancesStateTheirs() {
+    try (MooringCluster fresh = MooringCluster.builder().eureka().start()) {
+      EurekaClient client = EurekaClient.of(fresh.member(0));
+      JsonClient api = new JsonClient(fresh.member(0).clientUrl().getPort());
+      JsonObject lease = JsonObject.of("durationInSecs", 9_000);
+      client.register(instance("pay", "canary").put("leaseInfo", lease));
+      client.register(instance("pay", "other").put("leaseInfo", lease));
+      fresh.advance(Duration.ofMinutes(4));
+
+      api.put("/mooring/registry/control/pay/canary", "{\"weight\":10}", 0);
+      for (String list : List.of("apps", "apps/delta")) {
+        assertThat(client.each(list, "metadata"))
+            .containsExactly("canary {\"weight\":\"10\"}", "other {\"weight\":\"100\"}");
+      }
+
+      fresh.advance(Duration.ofMinutes(4));
+      api.rpc("kv/deleterange", JsonClient.key("/mooring/registry/control/pay/canary"));
+      for (String list : List.of("apps", "apps/delta")) {
+        await()
+            .until(() -> client.each(list, "metadata"), List.of("canary {}", "other {}")::equals);
+      }
+    }
+  }
+
+  @Test
+  void theListenerTellsItsHealth() {
+    JsonClient port = new JsonClient(cluster.leader().eurekaUrl().getPort());
+    assertThat(port.get("/actuator/health").body()).isEqualTo("{\"status\":\"UP\"}");
+    assertThat(port.get("/").statusCode()).isEqualTo(200);
+    assertThat(eureka.code("HEAD apps/")).isEqualTo(200);
+  }
+
+  @Test
+  void aServerGetsTheInstancesAndItsEchoChangesOnlyTheMetadata() throws IOException {
+    BlockingQueue<JsonObject> received = new LinkedBlockingQueue<>();
+    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server.createContext(
+        "/eureka/peerreplication/batch/",
+        call -> {
+          JsonObject batch = new JsonObject(Buffer.buffer(call.getRequestBody().readAllBytes()));
+          JsonArray results = new JsonArray();
+          for (Object item : batch.getJsonArray("replicationList")) {
+            received.add((JsonObject) item);
+            results.add(JsonObject.of("statusCode", 200));
+          }
+          call.sendResponseHeaders(200, 0);
+          call.getResponseBody()
+              .write(JsonObject.of("responseList", results).toBuffer().getBytes());
+          call.close();
+        });
+    server.start();
+    String url = "http://127.0.0.1:" + server.getAddress().getPort() + "/eureka/";
+    try (MooringCluster peer =
+        MooringCluster.builder().eureka().flag("eureka-peers", url).start()) {
+      eureka = EurekaClient.of(peer.member(0));
+      assertThat(eureka.code("GET apps")).as("a starting server must not copy it").isEqualTo(503);
+      eureka.register(instance("pay", "a").put("leaseInfo", JsonObject.of("durationInSecs", 600)));
+      eureka.code("PUT apps/pay/a/status?value=OUT_OF_SERVICE");
+      JsonObject echo =
+          await()
+              .until(
+                  received::poll,
+                  item ->
+                      item != null
+                          && item.containsKey("instanceInfo")
+                          && item.getString("status").equals("OUT_OF_SERVICE"));
+
+      echo.getJsonObject("instanceInfo").put("metadata", JsonObject.of("note", "1"));
+      assertThat(replicate(echo)).containsExactly(200);
+      assertThat(eureka.code("DELETE apps/pay/a/status")).isEqualTo(200);
+      assertThat(eureka.get("apps/pay/a").encode())
+          .contains("\"status\":\"UP\"", "\"durationInSecs\":600", "\"note\":\"1\"");
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  @Test
+  @Covers("G4")
   void aDeltaHasTheLastThreeMinutesOrForcesAWholeFetch() {
     try (MooringCluster fresh = MooringCluster.builder().eureka().start()) {
       EurekaClient client = EurekaClient.of(fresh.member(0));
@@ -118,7 +218,10 @@ class EurekaIT {
       client.register(instance("pay", "left").put("leaseInfo", lease));
       assertThat(client.hash("apps/delta")).isEqualTo("RESYNC");
 
-      fresh.advance(Duration.ofMinutes(4));
+      for (int minute = 0; minute < 4; minute++) {
+        fresh.advance(Duration.ofMinutes(1));
+        client.hash("apps/delta");
+      }
       client.code("PUT apps/pay/changed/status?value=OUT_OF_SERVICE");
       client.code("DELETE apps/pay/left");
       client.register(instance("pay", "new"));
@@ -127,6 +230,13 @@ class EurekaIT {
       String first = client.hash("apps/delta");
       fresh.advance(Duration.ofSeconds(31)); // each client has its turn for a whole fetch
       assertThat(List.of(first, client.hash("apps/delta"))).contains("OUT_OF_SERVICE_1_UP_2_");
+
+      // While the client is away, an instance is replaced. No count would tell it.
+      client.code("DELETE apps/pay/old");
+      client.register(instance("pay", "successor").put("leaseInfo", lease));
+      fresh.advance(Duration.ofMinutes(4));
+      assertThat(client.each("apps/delta", "actionType")).doesNotContain("old DELETED");
+      assertThat(client.hash("apps/delta")).isEqualTo("RESYNC");
     }
   }
 
@@ -239,6 +349,7 @@ class EurekaIT {
   }
 
   @Test
+  @Covers("G9")
   void usersSeeAndWriteWhatTheirRolesAllowInTheListenersNamespace() {
     String root = "/namespaces/test";
     try (MooringCluster secured =
@@ -267,7 +378,16 @@ class EurekaIT {
       assertThat(pay.code("GET instances/b")).isEqualTo(404);
       assertThat(pay.register(instance("bank", "c"))).isEqualTo(403);
       for (String write :
-          List.of("PUT apps/BANK/b", "DELETE apps/BANK/b", "PUT apps/BANK/b/status?value=DOWN")) {
+          List.of(
+              "PUT apps/BANK/b",
+              "PUT apps/BANK/b?lastDirtyTimestamp=101",
+              "PUT apps/BANK/absent",
+              "DELETE apps/BANK/b",
+              "DELETE apps/BANK/absent",
+              "PUT apps/BANK/b/status?value=DOWN",
+              "PUT apps/BANK/b/status?value=UP",
+              "DELETE apps/BANK/absent/status",
+              "PUT apps/BANK/b/metadata?a=b")) {
         assertThat(pay.code(write)).as(write).isEqualTo(403);
         assertThat(anybody.code(write)).as(write).isEqualTo(401);
       }
