@@ -32,6 +32,13 @@ final class PeerReceiver implements FrameChannel.Listener {
   private final FrameChannel channel;
   private final PeerConfig config;
   private final LivenessTimer liveness;
+
+  /**
+   * Runs once the sender is removed. A voter learns that when it next sends, at the latest when it
+   * campaigns. A learner only answers, and is told after the same time.
+   */
+  private final LivenessTimer removal;
+
   private List<URI> greetedUrls = List.of();
   private boolean greeted;
   private boolean ended;
@@ -57,6 +64,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     this.channel = channel;
     this.config = network.config();
     this.liveness = new LivenessTimer(config.streamTimeoutNs(), config.pingIntervalNs());
+    this.removal = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
   }
 
   void start() {
@@ -98,6 +106,10 @@ final class PeerReceiver implements FrameChannel.Listener {
    */
   private void checkLiveness() {
     if (ended) {
+      return;
+    }
+    if (isRemoved() && removal.tick()) {
+      refuseAsRemoved();
       return;
     }
     if (channel.takeBytesArrived()) {
@@ -182,8 +194,8 @@ final class PeerReceiver implements FrameChannel.Listener {
       malformed("messages before a greeting");
       return;
     }
-    if (network.addresses().removed().contains(memberId)) {
-      refuse(PeerIdentity.refusal(Refusal.REMOVED, "removed from the cluster"));
+    if (isRemoved()) {
+      refuseAsRemoved();
       return;
     }
     PeerMeter meter = network.meter(memberId);
@@ -225,6 +237,14 @@ final class PeerReceiver implements FrameChannel.Listener {
   private void malformed(String what) {
     network.warnings().warn("refused a peer stream: " + what);
     refuse(PeerIdentity.refusal(Refusal.MALFORMED, what));
+  }
+
+  private boolean isRemoved() {
+    return network.addresses().removed().contains(memberId);
+  }
+
+  private void refuseAsRemoved() {
+    refuse(PeerIdentity.refusal(Refusal.REMOVED, "removed from the cluster"));
   }
 
   private void refuseMember(long senderId, PeerWelcome refusal) {
