@@ -53,7 +53,7 @@
 # name=url[,...] (default: this member alone)
 #initial-cluster:
 
-# new, or existing to join
+# new; existing to join after member add; auto to found, join or replace as needed
 #initial-cluster-state: new
 
 # the ids of cluster and members are computed from it

@@ -50,9 +50,30 @@ final class DirectoryRecords {
   void store(DirectoryIds ids) {
     files.execute(
         () -> {
-          current = new DirectoryFile(ids);
+          current = new DirectoryFile(ids, current.joining());
           write();
         });
+  }
+
+  /** See {@link DirectoryFile#joining}. */
+  boolean isJoining() {
+    return current.joining();
+  }
+
+  /** Records that the member may vote from now on. Fails while that is not stored. */
+  Future<Void> endJoining(Loop caller) {
+    Promise<Void> stored = caller.promise();
+    files.execute(
+        () -> {
+          current = new DirectoryFile(current.ids(), false);
+          write();
+          if (written.joining()) {
+            stored.fail("its data directory cannot be written");
+          } else {
+            stored.complete();
+          }
+        });
+    return stored.future();
   }
 
   /** Completes when all earlier changes are written, or have failed once. */

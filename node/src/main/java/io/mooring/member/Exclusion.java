@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Ends a member that its cluster does not accept. A member with data keeps it. One that has never
  * received any takes back its first start: its directory would only hold on to an id that is of no
- * use, and defeat the next start with corrected settings. Any thread.
+ * use, and defeat the next start with corrected settings. So does a newcomer that the leader has
+ * dropped. A voter that was removed stays out until an operator empties its directory. Any thread.
  */
 final class Exclusion implements DirectoryGuard.Listener {
 
@@ -75,7 +76,9 @@ final class Exclusion implements DirectoryGuard.Listener {
 
   /** Reports that the cluster has removed this member. */
   void removed() {
-    if (hasReceivedNothing()) {
+    if (core.config().cluster().auto() && mayBeginAnew()) {
+      refuseStart(dropped(core.info().memberId()));
+    } else if (hasReceivedNothing()) {
       refuseStart(
           ("initial-cluster-state: member %x has been permanently removed from the cluster; add it"
                   + " anew (member add), and start it with initial-cluster-state existing")
@@ -93,11 +96,24 @@ final class Exclusion implements DirectoryGuard.Listener {
   void afterFailedStart() {
     String reason = refusal;
     if (reason != null) {
-      if (hasReceivedNothing()) { // entries may have arrived while the member stopped
+      if (mayBeginAnew()) { // entries may have arrived while the member stopped
         DataDirectory.discardMember(core.storage().directory().root());
       }
       throw new StartException(reason);
     }
+  }
+
+  /** Returns the last words of a newcomer whose directory is emptied after its removal. */
+  static String dropped(long memberId) {
+    return "the cluster has removed member %x before it took part; its next start joins anew"
+        .formatted(memberId);
+  }
+
+  /** A newcomer that has never asked to vote holds only a copy of what the leader has. */
+  private boolean mayBeginAnew() {
+    boolean joining = core.storage().directories().isJoining();
+    return hasReceivedNothing()
+        || (joining && core.config().cluster().auto() && !core.config().rules().forceNewCluster());
   }
 
   private boolean hasReceivedNothing() {

@@ -19,6 +19,7 @@ import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
+import io.mooring.member.bootstrap.AutoBootstrap;
 import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.EtcdDirectory;
@@ -87,6 +88,7 @@ public final class MemberStorage {
    *
    * @param discovery finds the other members at a first start, if the settings ask for it
    * @param probe asks other members at a first start
+   * @param automatic takes the place of both with initial-cluster-state auto
    * @param files the thread that prepares segments of the log
    * @param fatal called when the engine fails in the background
    * @throws StartException names the file or setting that cannot be used; nothing is left open
@@ -96,6 +98,7 @@ public final class MemberStorage {
       Host host,
       UnaryOperator<NodeConfig> discovery,
       ClusterProbe probe,
+      AutoBootstrap automatic,
       Loop files,
       FatalHandler fatal) {
     // Only a first start takes the identity from the settings; later the directory has it.
@@ -104,7 +107,12 @@ public final class MemberStorage {
     ConfiguredEngine configured = Engines.find().configure(given);
     Identity owner = stored == null ? null : stored.identity();
     NodeConfig config = owner == null ? discovery.apply(given) : given;
-    Bootstrap bootstrap = owner == null ? Bootstrap.of(config, probe) : Bootstrap.known(owner);
+    Bootstrap bootstrap;
+    if (owner != null) {
+      bootstrap = Bootstrap.known(owner);
+    } else {
+      bootstrap = config.cluster().auto() ? automatic.begin() : Bootstrap.of(config, probe);
+    }
     DataDirectory directory =
         DataDirectory.open(
             config.dataDir(),
@@ -134,7 +142,10 @@ public final class MemberStorage {
       Recovery.check(log, engine.state());
       found(config, bootstrap, directory, log);
       if (owner != null && engine.state().appliedIndex() == 0 && log.commitIndex() == 0) {
-        bootstrap = Bootstrap.rejoin(discovery.apply(config), probe, owner);
+        bootstrap =
+            config.cluster().auto()
+                ? automatic.resume(owner)
+                : Bootstrap.rejoin(discovery.apply(config), probe, owner);
       }
       if (!config.disk().syncs()) {
         LOG.warn(
@@ -149,6 +160,14 @@ public final class MemberStorage {
     } catch (IOException | LogException | EngineException e) {
       close(log, engine, directory);
       throw new StartException("data-dir: " + directory.root() + ": " + e.getMessage());
+    } catch (AutoBootstrap.RemovedException e) {
+      boolean blank = log != null && log.last().index() == 0;
+      close(log, engine, directory);
+      if (!blank) {
+        throw e;
+      }
+      DataDirectory.discardMember(directory.root());
+      throw new StartException(Exclusion.dropped(directory.format().identity().memberId()));
     } catch (RuntimeException | LinkageError e) {
       close(log, engine, directory);
       throw e;

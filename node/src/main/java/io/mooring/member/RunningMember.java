@@ -22,6 +22,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.machine.Outcome;
+import io.mooring.member.bootstrap.AutoBootstrap;
 import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.SrvDiscovery;
 import io.mooring.member.bootstrap.TokenDiscovery;
@@ -75,6 +76,7 @@ import org.slf4j.LoggerFactory;
  *   <li>the member waits for the end of the replay, for which it may need a quorum;
  *   <li>the {@link Catalogue} begins to read its keys, in the background;
  *   <li>the member publishes its name and client URLs to the cluster;
+ *   <li>a member that has joined by itself waits until it votes;
  *   <li>the lease clock and the other {@link BackgroundTasks} start;
  *   <li>the member answers requests of other members to the leader;
  *   <li>{@link ClientServer}: it listens for clients;
@@ -164,6 +166,7 @@ public final class RunningMember implements AutoCloseable {
               host,
               given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
               ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
+              new AutoBootstrap(config, loops.peer(), tls.peers(), tls.clients(), host.closing()),
               loops.files(),
               fatal);
       core = new MemberCore(config, host, fatal, loops, tls, storage);
@@ -229,11 +232,14 @@ public final class RunningMember implements AutoCloseable {
       catalogue.start(core.apply()::addEventSink);
     }
     publish();
+    Newcomers.awaitVote(core);
     Futures.awaitWithoutLimit(
         core.fatal().or(core.storage().directories().flush(loops.caller())),
         "storing the ids of data directories");
     background.serve(core.apply()::addLeaseSink);
-    core.network().leaderRequests().open(core.raft(), background.leases(), api.clusterService());
+    core.network()
+        .leaderRequests()
+        .open(core.raft(), background.leases(), api.clusterService(), Newcomers.service(core));
     core.network().leaderRequests().openInquiries(api::inquire);
     if (!withoutQuorum) {
       listenForClients(api);

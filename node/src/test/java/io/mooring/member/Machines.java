@@ -18,6 +18,10 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +40,9 @@ import java.util.stream.Stream;
 final class Machines implements AutoCloseable {
 
   private final Path directory;
+  private final String peerScheme;
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final List<Machine> all = new ArrayList<>();
   private final Map<String, String> commonFlags =
       new HashMap<>(
@@ -47,6 +54,11 @@ final class Machines implements AutoCloseable {
               "strict-reconfig-check", "false"));
 
   Machines(Path directory) {
+    this(directory, "http");
+  }
+
+  Machines(Path directory, String peerScheme) {
+    this.peerScheme = peerScheme;
     this.directory = directory;
   }
 
@@ -84,7 +96,7 @@ final class Machines implements AutoCloseable {
   @SuppressWarnings("NullAway.Init") // set by start
   final class Machine {
     final String name;
-    final String peerUrl = "http://127.0.0.1:" + Tools.freePort();
+    final String peerUrl = peerScheme + "://127.0.0.1:" + Tools.freePort();
     final int clientPort = Tools.freePort();
     final int metricsPort = Tools.freePort();
     final Path dataDir;
@@ -178,6 +190,23 @@ final class Machines implements AutoCloseable {
     void putBack(Path disk) throws IOException {
       loseDisk();
       Files.move(disk, dataDir);
+    }
+
+    /** Returns status and text of a page of the metrics URL; empty if that does not answer. */
+    String probe(String path) throws InterruptedException {
+      URI url = URI.create("http://127.0.0.1:" + metricsPort + path);
+      try {
+        HttpResponse<String> page =
+            http.send(HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.ofString());
+        return page.statusCode() + " " + page.body();
+      } catch (IOException e) {
+        return "";
+      }
+    }
+
+    /** Waits until the member says why it is not ready. */
+    void awaitNotReady(String reason) {
+      until(() -> probe("/readyz").matches("(?s)503 .*" + reason + ".*"));
     }
 
     long id() {

@@ -60,7 +60,7 @@ final class ImportRules {
       catalogue.store
       audit   diagnostics   service.inquiry   service.leader   service.local
       service.call
-      admission   auth   backup   background   watch
+      admission   auth   backup   background   membership   watch
       catalogue
       registry.json
       config   read

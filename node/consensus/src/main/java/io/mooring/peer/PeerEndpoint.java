@@ -2,13 +2,17 @@ package io.mooring.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.StringValue;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.Check;
+import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
+import io.mooring.net.dial.Connector;
 import io.mooring.net.vertx.NettyChannel;
 import io.mooring.net.vertx.VertxAdapters;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
@@ -24,8 +28,12 @@ import io.vertx.grpc.common.GrpcHeaderNames;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.server.GrpcServer;
 import io.vertx.grpc.server.GrpcServerRequest;
+import java.net.URI;
 import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +65,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
                 .last()
                 .onSuccess(
                     asked -> PeerGrpc.respond(() -> request.response().end(requests.describe()))));
+    server.callHandler(PeerGrpc.joinServer(), this::join);
     server.callHandler(PeerGrpc.askServer(), this::ask);
     server.callHandler(PeerGrpc.inquireServer(), this::inquire);
   }
@@ -73,7 +82,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     return isUpgrade(request) || (type != null && type.startsWith(GRPC));
   }
 
-  private static boolean isUpgrade(HttpServerRequest request) {
+  static boolean isUpgrade(HttpServerRequest request) {
     return request.version() == HttpVersion.HTTP_1_1
         && request.method().equals(HttpMethod.GET)
         && (FrameChannel.PATH.equals(request.uri()) || isReverse(request))
@@ -90,8 +99,13 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   public void handle(HttpServerRequest request) {
     if (isUpgrade(request)) {
       upgrade(request);
-      return;
+    } else {
+      call(server, request);
     }
+  }
+
+  /** Passes a call of gRPC to its server. */
+  static void call(GrpcServer server, HttpServerRequest request) {
     if (!request.headers().contains(GrpcHeaderNames.GRPC_ENCODING)) {
       // vertx-grpc throws if a message has the compressed flag and the call names no encoding.
       request.headers().set(GrpcHeaderNames.GRPC_ENCODING, "identity");
@@ -100,17 +114,45 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   }
 
   private void upgrade(HttpServerRequest request) {
-    Channel channel = Check.present(NettyChannel.of(request.connection()), "no channel");
     boolean reverse = isReverse(request);
+    takeOver(request, network::takeOver)
+        .onSuccess(frames -> network.raftLoop().execute(() -> network.accepted(frames, reverse)));
+  }
+
+  /** Accepts the request for an upgrade, and makes a channel of its connection. */
+  static Future<FrameChannel> takeOver(
+      HttpServerRequest request, Function<Channel, Future<FrameChannel>> toFrames) {
+    Channel channel = Check.present(NettyChannel.of(request.connection()), "no channel");
     request
         .response()
         .putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
         .putHeader(HttpHeaders.UPGRADE, FrameChannel.PROTOCOL);
-    request
+    return request
         .toNetSocket()
-        .compose(socket -> network.takeOver(channel))
-        .onSuccess(frames -> network.raftLoop().execute(() -> network.accepted(frames, reverse)))
+        .compose(socket -> toFrames.apply(channel))
         .onFailure(cause -> channel.close());
+  }
+
+  private void join(GrpcServerRequest<JoinRequest, JoinAnswer> request) {
+    long deadlineNs = deadlineNs(request);
+    SSLSession session = request.connection().sslSession();
+    request
+        .last()
+        .compose(join -> join(join, session, deadlineNs))
+        .onComplete(answer -> respond(request, answer));
+  }
+
+  private Future<JoinAnswer> join(JoinRequest join, @Nullable SSLSession session, long deadlineNs) {
+    List<URI> urls = PeerAddresses.reachable(join.getMember().getPeerURLsList());
+    if (urls.isEmpty() || urls.size() < join.getMember().getPeerURLsCount()) {
+      return Future.succeededFuture(
+          JoinAnswer.newBuilder().setObstacle("no member can connect to these peer URLs").build());
+    }
+    boolean certified =
+        session != null
+            && urls.stream()
+                .allMatch(url -> MemberUrl.isSecure(url) && Connector.isCertifiedFor(session, url));
+    return requests.join(join, certified, deadlineNs);
   }
 
   private void ask(GrpcServerRequest<LeaderAsk, LeaderAnswer> request) {
@@ -157,7 +199,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     return loop.nowNs() + (timeoutNs == 0 ? DEFAULT_REQUEST_TIMEOUT_NS : timeoutNs);
   }
 
-  private static <A> void respond(GrpcServerRequest<?, A> request, AsyncResult<A> answer) {
+  static <A> void respond(GrpcServerRequest<?, A> request, AsyncResult<A> answer) {
     PeerGrpc.respond(
         () ->
             answer.succeeded()

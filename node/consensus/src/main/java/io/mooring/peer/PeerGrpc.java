@@ -5,11 +5,14 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferFrame;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.grpc.common.CodecException;
 import io.vertx.grpc.common.GrpcMessage;
@@ -18,6 +21,9 @@ import io.vertx.grpc.common.GrpcMessageEncoder;
 import io.vertx.grpc.common.ServiceMethod;
 import io.vertx.grpc.common.ServiceName;
 import io.vertx.grpc.common.WireFormat;
+import io.vertx.grpc.server.GrpcProtocol;
+import io.vertx.grpc.server.GrpcServer;
+import io.vertx.grpc.server.GrpcServerOptions;
 import java.io.IOException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +67,17 @@ final class PeerGrpc {
     }
   }
 
+  /** Creates a server without methods. */
+  static GrpcServer newServer(Vertx vertx, int maxMessageBytes) {
+    return GrpcServer.server(
+        vertx,
+        new GrpcServerOptions()
+            .setMaxMessageSize(maxMessageBytes)
+            .removeEnabledProtocol(GrpcProtocol.WEB)
+            .removeEnabledProtocol(GrpcProtocol.WEB_TEXT)
+            .removeEnabledProtocol(GrpcProtocol.TRANSCODING));
+  }
+
   /** The description of a cluster, as its client declares it. */
   static ServiceMethod<ClusterDescription, DescribeCluster> describeClient() {
     return client("Describe", ClusterDescription.parser());
@@ -69,6 +86,16 @@ final class PeerGrpc {
   /** The description of a cluster, as its server declares it. */
   static ServiceMethod<DescribeCluster, ClusterDescription> describeServer() {
     return server("Describe", DescribeCluster.parser(), DescribeCluster.getDefaultInstance());
+  }
+
+  /** The request of a newcomer, as its client declares it. */
+  static ServiceMethod<JoinAnswer, JoinRequest> joinClient() {
+    return client("Join", JoinAnswer.parser());
+  }
+
+  /** The request of a newcomer, as its server declares it. */
+  static ServiceMethod<JoinRequest, JoinAnswer> joinServer() {
+    return server("Join", JoinRequest.parser(), JoinRequest.getDefaultInstance());
   }
 
   /** A request to the leader, as its client declares it. */

@@ -16,9 +16,7 @@ import io.mooring.raft.core.Message;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.grpc.server.GrpcProtocol;
 import io.vertx.grpc.server.GrpcServer;
-import io.vertx.grpc.server.GrpcServerOptions;
 import java.net.URI;
 import java.util.Collections;
 import java.util.HashMap;
@@ -488,12 +486,6 @@ public final class PeerNetwork {
   }
 
   GrpcServer newServer() {
-    return GrpcServer.server(
-        loop.context().owner(),
-        new GrpcServerOptions()
-            .setMaxMessageSize(config.maxFrameBytes())
-            .removeEnabledProtocol(GrpcProtocol.WEB)
-            .removeEnabledProtocol(GrpcProtocol.WEB_TEXT)
-            .removeEnabledProtocol(GrpcProtocol.TRANSCODING));
+    return PeerGrpc.newServer(loop.context().owner(), config.maxFrameBytes());
   }
 }

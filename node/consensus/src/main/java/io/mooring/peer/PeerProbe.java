@@ -4,11 +4,9 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.ConnectFailure;
-import io.mooring.net.dial.HostResolver;
 import io.mooring.net.tls.Tls;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.grpc.client.GrpcClientResponse;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,9 +20,6 @@ import org.slf4j.LoggerFactory;
 public final class PeerProbe {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerProbe.class);
-
-  /** Far above the description of the largest cluster. */
-  private static final int MAX_ANSWER_BYTES = 1 << 20;
 
   private PeerProbe() {}
 
@@ -41,22 +36,15 @@ public final class PeerProbe {
     Promise<List<ClusterDescription>> all = loop.promise();
     loop.execute(
         () -> {
-          PeerClient client =
-              new PeerClient(
-                  loop.context().owner(),
-                  tls,
-                  HostResolver.SYSTEM,
-                  new PeerWarnings(loop),
-                  MAX_ANSWER_BYTES,
-                  timeoutNs);
+          NewcomerNetwork network = new NewcomerNetwork(loop, tls, timeoutNs);
           List<Future<ClusterDescription>> asked = new ArrayList<>();
           for (URI url : urls) {
-            asked.add(askOne(loop, client, url, timeoutNs));
+            asked.add(askOne(network, url, timeoutNs));
           }
           Future.join(asked)
               .onComplete(
                   done -> {
-                    client.close();
+                    network.close();
                     all.complete(
                         asked.stream().filter(Future::succeeded).map(Future::result).toList());
                   });
@@ -65,19 +53,9 @@ public final class PeerProbe {
   }
 
   private static Future<ClusterDescription> askOne(
-      VertxLoop loop, PeerClient client, URI url, long timeoutNs) {
-    Promise<ClusterDescription> answer = loop.promise();
-    loop.timer(
-        timeoutNs,
-        () -> answer.tryFail(new PeerGrpc.PeerUnavailableException("no answer in time")));
-    client
-        .request(url, PeerGrpc.describeClient())
-        .compose(request -> request.send(DescribeCluster.getDefaultInstance()))
-        .compose(GrpcClientResponse::last)
-        .onSuccess(answer::tryComplete)
-        .onFailure(answer::tryFail);
-    return answer
-        .future()
+      NewcomerNetwork network, URI url, long timeoutNs) {
+    return network
+        .describe(url.toString(), DescribeCluster.getDefaultInstance(), timeoutNs)
         .onFailure(
             cause ->
                 LOG.info("{} did not describe its cluster: {}", url, ConnectFailure.reason(cause)));

@@ -1,6 +1,8 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.vertx.core.Future;
@@ -20,6 +22,17 @@ public interface PeerRequestHandler {
    *     an answer
    */
   Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs);
+
+  /**
+   * Answers a member without data that asks to be added.
+   *
+   * @param request its peer URLs are usable; nothing else is checked
+   * @param certified whether the caller has shown a certificate for the hosts of all those URLs
+   * @return as for {@link #inquire}
+   */
+  default Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
+    return Future.failedFuture("this member takes no newcomers");
+  }
 
   /**
    * Answers a question that a user of the console has put to another member.

@@ -1,6 +1,7 @@
 package io.mooring.config;
 
 import io.mooring.config.NodeConfig.Cluster;
+import io.mooring.config.NodeConfig.Cluster.State;
 import io.mooring.config.NodeConfig.Discovery;
 import io.mooring.config.NodeConfig.Srv;
 import io.mooring.config.NodeConfig.Urls;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -66,21 +68,25 @@ final class ClusterSettings {
     Setting state = settings.get("initial-cluster-state");
     // An empty value is a fault of a template, and "new" is no safe guess for it.
     if (state.value().isBlank()) {
-      throw state.refuse("must be one of new, existing");
+      throw state.refuse("must be one of new, existing, auto");
     }
-    boolean existing = state.oneOf(List.of("new", "existing")).equals("existing");
+    State chosen =
+        State.valueOf(state.oneOf(List.of("new", "existing", "auto")).toUpperCase(Locale.ROOT));
+    if (chosen == State.AUTO && discovers()) {
+      throw state.refuse("needs the founders in initial-cluster, and no discovery");
+    }
     String token = settings.get("initial-cluster-token").value();
     try {
       Discovery discovery = discovery();
       return new Cluster(
-          members(urls), discovery == null ? token : discovery.token(), existing, srv(), discovery);
+          members(urls), discovery == null ? token : discovery.token(), chosen, srv(), discovery);
     } catch (ConfigException e) {
       if (!Files.isDirectory(dataDir.resolve("member"))) {
         throw e;
       }
       settings.warn(e.getMessage() + "; ignored, since only a first start needs it");
       // Without members no cluster can be founded, should the directory turn out to have no data.
-      return new Cluster(Map.of(), token, existing, null, null);
+      return new Cluster(Map.of(), token, chosen, null, null);
     }
   }
 

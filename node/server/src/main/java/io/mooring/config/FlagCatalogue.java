@@ -136,7 +136,11 @@ public final class FlagCatalogue {
         "http://localhost:2380",
         "peer URLs of this member; its id is computed from them");
     honoured("initial-cluster", Kind.TEXT, "", "name=url[,...] (default: this member alone)");
-    honoured("initial-cluster-state", Kind.TEXT, "new", "new, or existing to join");
+    honoured(
+        "initial-cluster-state",
+        Kind.TEXT,
+        "new",
+        "new; existing to join after member add; auto to found, join or replace as needed");
     honoured(
         "initial-cluster-token",
         Kind.TEXT,

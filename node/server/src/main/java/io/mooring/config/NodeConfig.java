@@ -159,19 +159,36 @@ public record NodeConfig(
       List<URI> listenMetrics) {}
 
   /**
-   * The cluster at the first start of this member; later starts ignore it.
+   * The cluster at the first start of this member. Later starts need it only to let newcomers in.
    *
    * @param members peer URLs by member name
    * @param token distinguishes clusters with the same URLs: the ids are hashes of both
-   * @param existing whether this member joins a running cluster instead of creating one
    * @param srv where DNS names the members, which then replace {@code members}; null for nowhere
    */
   public record Cluster(
       Map<String, List<URI>> members,
       String token,
-      boolean existing,
+      State state,
       @Nullable Srv srv,
-      @Nullable Discovery discovery) {}
+      @Nullable Discovery discovery) {
+
+    /** What a member without data does: initial-cluster-state. */
+    public enum State {
+      NEW,
+      EXISTING,
+      AUTO
+    }
+
+    /** Whether this member takes the place that "member add" has made for it. */
+    public boolean existing() {
+      return state == State.EXISTING;
+    }
+
+    /** Whether this member finds its place by itself, and lets others in while it leads. */
+    public boolean auto() {
+      return state == State.AUTO;
+    }
+  }
 
   /**
    * Service records of DNS.
@@ -197,7 +214,7 @@ public record NodeConfig(
         dataDir,
         engine,
         urls,
-        new Cluster(Map.copyOf(members), cluster.token, cluster.existing, null, null),
+        new Cluster(Map.copyOf(members), cluster.token, cluster.state, null, null),
         rules,
         limits,
         keepalive,

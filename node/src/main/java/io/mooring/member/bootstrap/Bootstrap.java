@@ -3,12 +3,15 @@ package io.mooring.member.bootstrap;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.NodeConfig.Cluster;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.member.bootstrap.ClusterProbe.Found;
 import io.mooring.member.datadir.Identity;
+import io.mooring.membership.Newcomer;
+import io.mooring.membership.NewcomerDecision.Place;
 import io.mooring.raft.core.Configuration;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -55,12 +58,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
    * @throws StartException names the setting and the rule that it breaks
    */
   public static Bootstrap of(NodeConfig config, ClusterProbe probe) {
-    if (config.rules().forceNewCluster()) {
-      throw new StartException(
-          "force-new-cluster: "
-              + config.dataDir()
-              + " holds no member: there is nothing to make a new cluster of");
-    }
+    checkNotForced(config);
     Cluster cluster = config.cluster();
     List<URI> own = own(config);
     if (!cluster.existing()) {
@@ -71,6 +69,53 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       return join(config, askToJoin(probe, others));
     }
     return foundNew(config, cluster.token(), others.isEmpty() ? null : probe.ask(others));
+  }
+
+  /** Checks the settings of a first start with initial-cluster-state auto. */
+  static void checkAutomatic(NodeConfig config) {
+    checkNotForced(config);
+    if (config.cluster().members().size() < Newcomer.MIN_FOUNDERS) {
+      throw refuse(
+          config,
+          "must name at least %d founders, since initial-cluster-state is auto"
+              .formatted(Newcomer.MIN_FOUNDERS));
+    }
+    if (config.cluster().members().containsKey(config.name())) {
+      checkAdvertised(config, own(config));
+    } else if (isLocal(config.urls().advertisePeer()) && !isLocal(others(config, List.of()))) {
+      throw new StartException(
+          "initial-advertise-peer-urls: must be set to where the other members reach this one");
+    }
+  }
+
+  private static boolean isLocal(List<URI> urls) {
+    return urls.stream()
+        .map(MemberUrl::host)
+        .anyMatch(host -> host.equals("localhost") || host.startsWith("127."));
+  }
+
+  /** Returns the bootstrap of a member that has found its place by itself. */
+  static Bootstrap at(NodeConfig config, Place place) {
+    checkSane(config, new Found(place.clusterId(), place.members()));
+    return new Bootstrap(
+        new Identity(place.clusterId(), place.memberId()),
+        place.members(),
+        place.founding() ? foundingEntry(place.members()) : null);
+  }
+
+  private static void checkNotForced(NodeConfig config) {
+    if (config.rules().forceNewCluster()) {
+      throw new StartException(
+          "force-new-cluster: "
+              + config.dataDir()
+              + " holds no member: there is nothing to make a new cluster of");
+    }
+  }
+
+  private static Command foundingEntry(List<Member> founders) {
+    return Command.newBuilder()
+        .setFoundCluster(FoundCluster.newBuilder().addAllMembers(founders))
+        .build();
   }
 
   private static @Nullable Found askToJoin(ClusterProbe probe, List<URI> others) {
@@ -208,12 +253,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     if (running != null && running.clusterId() == identity.clusterId()) {
       refuseIfStarted(config, running.members(), identity.memberId());
     }
-    return new Bootstrap(
-        identity,
-        members,
-        Command.newBuilder()
-            .setFoundCluster(FoundCluster.newBuilder().addAllMembers(founders))
-            .build());
+    return new Bootstrap(identity, members, foundingEntry(founders));
   }
 
   /** Refuses to found a cluster with a member that "member add" has given another id. */

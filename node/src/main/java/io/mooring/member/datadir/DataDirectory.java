@@ -235,13 +235,13 @@ public final class DataDirectory implements AutoCloseable {
     }
     DirectoryIds known = stored == null ? DirectoryIds.getDefaultInstance() : stored.ids();
     long own = DirectoryFile.random().ids().getOwn();
-    DirectoryFile created = new DirectoryFile(known.toBuilder().setOwn(own).build());
+    DirectoryFile created = new DirectoryFile(known.toBuilder().setOwn(own).build(), false);
     try {
       store(created);
       return created;
     } catch (IOException e) {
       LOG.warn("data-dir: {}: has no id until the next start: {}", root, reason(e));
-      return new DirectoryFile(known);
+      return new DirectoryFile(known, false);
     }
   }
 
@@ -324,7 +324,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Creates the directory if it is absent; refuses a wrong one before anything is written. */
-  private static void createOrCheck(Path root) throws IOException {
+  static void createOrCheck(Path root) throws IOException {
     if (Files.exists(root) && !Files.isDirectory(root)) {
       throw new NotDirectoryException(root.toString());
     }
@@ -370,13 +370,17 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
-  private Path createMember(LogDirectory logDirectory) throws IOException {
+  static void checkNoRestore(Path root) {
     if (Files.exists(root.resolve(RESTORING).resolve(MemberFolder.NAME))) {
       throw refuse(
           root,
           "a restore has not completed; repeat it, or remove " + RESTORING + " to start anew");
     }
+  }
+
+  /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
+  private Path createMember(LogDirectory logDirectory) throws IOException {
+    checkNoRestore(root);
     logDirectory.checkCreatable();
     FormatFile former = FormatFile.readIfValid(root, FormatFile.COPY);
     if (former != null) {

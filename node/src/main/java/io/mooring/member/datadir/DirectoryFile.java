@@ -16,23 +16,28 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   own=5be1f0c2a7d94e11                         the random id of this data directory
+ *   joining=true                                 only while that holds
  *   member-8e9e05c52164694d=5be1f0c2a7d94e11     the directory of each member that has served
  *   checksum=1c291ca3                            CRC-32C of the lines above
  * </pre>
+ *
+ * @param joining whether the member has joined by itself, and has never asked to vote. It has then
+ *     promised nothing, and may begin anew if the leader drops it
  */
-public record DirectoryFile(DirectoryIds ids) {
+public record DirectoryFile(DirectoryIds ids, boolean joining) {
 
   /** Its path in the data directory. */
   static final String FILE = "member/DIRECTORIES";
 
   private static final String OWN = "own";
+  private static final String JOINING = "joining";
   private static final String MEMBER = "member-";
   private static final String CHECKSUM = "checksum=";
 
   /** Returns the file of a directory that has no id yet. */
   static DirectoryFile random() {
     return new DirectoryFile(
-        DirectoryIds.newBuilder().setOwn(new SecureRandom().nextLong() | 1).build());
+        DirectoryIds.newBuilder().setOwn(new SecureRandom().nextLong() | 1).build(), false);
   }
 
   /**
@@ -50,21 +55,27 @@ public record DirectoryFile(DirectoryIds ids) {
       throw DataDirectory.refuse(root, FILE + " is damaged; put it back, or replace the member");
     }
     DirectoryIds.Builder ids = DirectoryIds.newBuilder();
+    boolean joining = false;
     for (String line : lines.lines().toList()) {
       String key = line.substring(0, line.indexOf('='));
       String value = line.substring(key.length() + 1);
       if (key.equals(OWN)) {
         ids.setOwn(parseId(value));
+      } else if (key.equals(JOINING)) {
+        joining = Boolean.parseBoolean(value);
       } else if (key.startsWith(MEMBER)) {
         ids.putServed(parseId(key.substring(MEMBER.length())), parseId(value));
       }
     }
-    return new DirectoryFile(ids.build());
+    return new DirectoryFile(ids.build(), joining);
   }
 
   /** Writes the file atomically. */
   void write(Path root, Syncs syncs) throws IOException {
     StringBuilder lines = new StringBuilder("%s=%x\n".formatted(OWN, ids.getOwn()));
+    if (joining) {
+      lines.append(JOINING).append("=true\n");
+    }
     new TreeMap<>(ids.getServedMap())
         .forEach(
             (member, directory) -> lines.append("%s%x=%x\n".formatted(MEMBER, member, directory)));

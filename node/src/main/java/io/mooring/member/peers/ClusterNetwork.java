@@ -2,6 +2,7 @@ package io.mooring.member.peers;
 
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
@@ -39,6 +40,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +87,9 @@ public final class ClusterNetwork
   private final LeaderRequestHandler leaderRequests;
   private final PeerNetwork network;
   private final VersionPage version;
+
+  /** The members to which a snapshot is on its way, until they have loaded it. Any thread. */
+  private final Set<Long> snapshotRecipients = ConcurrentHashMap.newKeySet();
 
   /** The driver needs this network for its construction, so it is set afterwards. */
   private @Nullable RaftDriver raft;
@@ -164,6 +169,7 @@ public final class ClusterNetwork
     MemberTable table = view.members();
     if (table != followed && !table.voters().isEmpty()) {
       followed = table;
+      snapshotRecipients.removeIf(table::wasRemoved);
       network.update(new PeerAddresses(urls(table.list()), table.removed()));
     }
     if (!served && view.appliedIndex() > InitialEntries.FIRST_INDEX) {
@@ -192,11 +198,20 @@ public final class ClusterNetwork
 
   @Override
   public void send(long memberId, long term, SnapshotSource source) {
-    network.sendSnapshot(memberId, term, source, () -> raft().snapshotSent(memberId));
+    snapshotRecipients.add(memberId);
+    network.sendSnapshot(
+        memberId,
+        term,
+        source,
+        () -> {
+          snapshotRecipients.remove(memberId);
+          raft().snapshotSent(memberId);
+        });
   }
 
   @Override
   public void cancelSends() {
+    snapshotRecipients.clear();
     network.cancelSnapshots("this member does not lead any more");
   }
 
@@ -261,6 +276,16 @@ public final class ClusterNetwork
   /** Returns a client for requests to a leader that is another member. Any thread. */
   public LeaderClient leaderClient() {
     return new RemoteLeaderClient(network);
+  }
+
+  /** See {@link RemoteLeaderClient#promoteSelf}. Any thread. */
+  public Future<JoinAnswer> promoteSelf(Loop caller, long leaderId, long timeoutNs) {
+    return new RemoteLeaderClient(network).promoteSelf(caller, leaderId, timeoutNs);
+  }
+
+  /** Returns whether a member receives or loads a snapshot from this one. Any thread. */
+  public boolean receivesSnapshot(long memberId) {
+    return snapshotRecipients.contains(memberId);
   }
 
   /** See {@link PeerNetwork#inquire}. */

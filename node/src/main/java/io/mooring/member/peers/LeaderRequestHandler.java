@@ -5,6 +5,8 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.base.MemberInfo;
@@ -12,6 +14,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
+import io.mooring.membership.JoinService;
 import io.mooring.peer.PeerRequestHandler;
 import io.mooring.raft.Consensus;
 import io.mooring.service.ClusterService;
@@ -25,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Responds to requests of other members. A description of the cluster is available from the start;
- * requests to the leader (renew leases, promote a learner) are refused until this member serves and
- * leads. Runs on the peer loop, so the renewals of followers take no time from Raft.
+ * requests to the leader (renew leases, add a newcomer, promote a learner) are refused until this
+ * member serves and leads. Runs on the peer loop, so the renewals of followers take no time from
+ * Raft.
  */
 public final class LeaderRequestHandler implements PeerRequestHandler {
 
@@ -40,7 +44,8 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   /** Null until this member serves. Takes a question and its deadline. */
   private volatile @Nullable BiFunction<String, Long, Future<String>> inquiries;
 
-  private record Services(Consensus consensus, LeaseExpiry leases, ClusterService cluster) {}
+  private record Services(
+      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {}
 
   LeaderRequestHandler(Loop loop, MemberInfo member, Supplier<View> view) {
     this.loop = loop;
@@ -49,8 +54,9 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   }
 
   /** Accepts requests to the leader from now on. Any thread. */
-  public void open(Consensus consensus, LeaseExpiry leases, ClusterService cluster) {
-    services = new Services(consensus, leases, cluster);
+  public void open(
+      Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {
+    services = new Services(consensus, leases, cluster, newcomers);
   }
 
   /** Accepts the questions of other members' consoles from now on. Any thread. */
@@ -73,14 +79,30 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
         .setClusterId(member.clusterId())
         .setAppliedIndex(current.appliedIndex())
         .addAllMembers(current.members().list())
+        .setLeads(asLeader() != null)
         .build();
   }
 
   @Override
-  public Future<LeaderAnswer> answer(LeaderAsk request, long deadlineNs) {
+  public Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
+    Services leader = asLeader();
+    return leader == null
+        ? Future.succeededFuture(
+            JoinAnswer.newBuilder().setObstacle(EtcdError.NOT_LEADER.text()).build())
+        : leader.newcomers.join(request, certified, deadlineNs);
+  }
+
+  /** Returns the services while this member serves and leads, and otherwise null. */
+  private @Nullable Services asLeader() {
     Services present = services;
     boolean leads = present != null && present.consensus.status().leaderId() == member.memberId();
-    if (present == null || !leads) {
+    return leads ? present : null;
+  }
+
+  @Override
+  public Future<LeaderAnswer> answer(LeaderAsk request, long deadlineNs) {
+    Services present = asLeader();
+    if (present == null) {
       return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
     }
     return answer(present, request, deadlineNs)
@@ -114,6 +136,11 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
             .promoteHere(context, promote.getRequest())
             .map(LeaderRequestHandler::promoted);
       }
+      case PROMOTE_NEWCOMER ->
+          leader
+              .newcomers
+              .promote(request.getGreeting().getFrom(), deadlineNs)
+              .map(answer -> LeaderAnswer.newBuilder().setNewcomer(answer).build());
       case BODY_NOT_SET -> Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
     };
   }

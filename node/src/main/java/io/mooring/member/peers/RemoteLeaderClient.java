@@ -6,6 +6,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.eventloop.Loop;
@@ -65,6 +66,15 @@ final class RemoteLeaderClient implements LeaderClient {
                     .setAuthRevision(caller.authRevision()))
             .build();
     return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getPromoted);
+  }
+
+  /** Asks the leader to make this member, which has joined by itself, a voter. */
+  Future<JoinAnswer> promoteSelf(Loop loop, long leaderId, long timeoutNs) {
+    LeaderAsk message =
+        LeaderAsk.newBuilder()
+            .setPromoteNewcomer(LeaderAsk.PromoteNewcomer.getDefaultInstance())
+            .build();
+    return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getNewcomer);
   }
 
   private <T> Future<T> send(

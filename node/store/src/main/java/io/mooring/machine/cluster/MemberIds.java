@@ -28,6 +28,28 @@ public final class MemberIds {
   }
 
   /**
+   * Returns the id of a member that finds its place by itself. The upper half is a hash of the id
+   * of its data directory. The lower half is a hash of the upper one, by which every member
+   * recognizes such an id without a further field in the replicated state.
+   */
+  public static long automatic(long directoryId) {
+    return withCheck(digest(bytes(directoryId)) >>> Integer.SIZE);
+  }
+
+  /** Returns whether an id is {@link #automatic}. Of other ids, one in four billion seems so. */
+  public static boolean isAutomatic(long memberId) {
+    return memberId == withCheck(memberId >>> Integer.SIZE);
+  }
+
+  private static long withCheck(long upperHalf) {
+    return upperHalf << Integer.SIZE | digest(bytes(upperHalf)) >>> Integer.SIZE;
+  }
+
+  private static byte[] bytes(long number) {
+    return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
+  }
+
+  /**
    * Returns the id of a cluster: the first 8 bytes of SHA-1 over the ids of its members, ascending,
    * unsigned and big endian.
    */

@@ -1,0 +1,151 @@
+package io.mooring.peer;
+
+import com.google.protobuf.MessageLite;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.net.dial.HostResolver;
+import io.mooring.net.tls.Tls;
+import io.mooring.peer.PeerGrpc.PeerUnavailableException;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.grpc.client.GrpcClientResponse;
+import io.vertx.grpc.common.ServiceMethod;
+import io.vertx.grpc.server.GrpcServer;
+import java.net.URI;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The network of a member that has no place in a cluster yet, and so no {@link PeerNetwork}. It
+ * calls peer URLs, and answers on its own. Confined to one event loop.
+ */
+public final class NewcomerNetwork {
+
+  /** Far above the description of the largest cluster, and above any greeting. */
+  private static final int MAX_MESSAGE_BYTES = 1 << 20;
+
+  private final VertxLoop loop;
+  private final long connectTimeoutNs;
+  private final PeerClient client;
+
+  /**
+   * Creates a network without connections.
+   *
+   * @param tls for URLs with https
+   */
+  public NewcomerNetwork(VertxLoop loop, Tls tls, long connectTimeoutNs) {
+    this.loop = loop;
+    this.connectTimeoutNs = connectTimeoutNs;
+    this.client =
+        new PeerClient(
+            loop.context().owner(),
+            tls,
+            HostResolver.SYSTEM,
+            new PeerWarnings(loop),
+            MAX_MESSAGE_BYTES,
+            connectTimeoutNs);
+  }
+
+  /** Asks a member for a description of its cluster, which is not checked. */
+  public Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs) {
+    return call(url, PeerGrpc.describeClient(), request, timeoutNs);
+  }
+
+  /** Asks a leader to add this member. */
+  public Future<JoinAnswer> join(String url, JoinRequest request, long timeoutNs) {
+    return call(url, PeerGrpc.joinClient(), request, timeoutNs);
+  }
+
+  /**
+   * Returns the handler of the requests that a {@link PeerEndpoint} {@linkplain PeerEndpoint#serves
+   * serves}.
+   *
+   * @param describe answers other members without data
+   * @param called gets the peer URLs of a member that tries to send Raft messages to this one
+   */
+  public Handler<HttpServerRequest> endpoint(
+      Function<DescribeCluster, Future<ClusterDescription>> describe,
+      Consumer<List<String>> called) {
+    GrpcServer server = PeerGrpc.newServer(loop.context().owner(), MAX_MESSAGE_BYTES);
+    server.callHandler(
+        PeerGrpc.describeServer(),
+        request ->
+            request
+                .last()
+                .compose(describe)
+                .onComplete(answer -> PeerEndpoint.respond(request, answer)));
+    return request -> {
+      if (PeerEndpoint.isUpgrade(request)) {
+        PeerEndpoint.takeOver(request, it -> FrameChannel.takeOver(it, loop, MAX_MESSAGE_BYTES))
+            .onSuccess(channel -> readGreeting(channel, called));
+      } else {
+        PeerEndpoint.call(server, request);
+      }
+    };
+  }
+
+  /** Closes the connections of its calls. */
+  public void close() {
+    client.close();
+  }
+
+  private <Q extends MessageLite, A> Future<A> call(
+      String text, ServiceMethod<A, Q> method, Q message, long timeoutNs) {
+    List<URI> urls = PeerAddresses.reachable(List.of(text));
+    if (urls.isEmpty()) {
+      return Future.failedFuture(new PeerUnavailableException("not a peer URL"));
+    }
+    URI url = urls.get(0);
+    Promise<A> answer = loop.promise();
+    Loop.Timer timeout =
+        loop.timer(
+            timeoutNs,
+            () -> {
+              answer.tryFail(new PeerUnavailableException("no answer in time"));
+              client.closeIfSilent(url);
+            });
+    client
+        .request(url, method)
+        .compose(
+            request -> {
+              Future<A> last = request.send(message).compose(GrpcClientResponse::last);
+              answer.future().onFailure(cause -> request.cancel());
+              return last;
+            })
+        .onSuccess(answer::tryComplete)
+        .onFailure(answer::tryFail);
+    return answer.future().andThen(done -> timeout.cancel());
+  }
+
+  private void readGreeting(FrameChannel channel, Consumer<List<String>> called) {
+    loop.timer(connectTimeoutNs, channel::close);
+    channel.open(
+        new FrameChannel.Listener() {
+          @Override
+          public void received(PeerFrame frame) {
+            if (frame.hasGreeting()) {
+              called.accept(frame.getGreeting().getPeerUrlsList());
+            }
+            channel.close();
+          }
+
+          @Override
+          public void unreadable() {
+            channel.close();
+          }
+
+          @Override
+          public void closed(Throwable cause) {
+            // The caller connects again.
+          }
+        });
+  }
+}

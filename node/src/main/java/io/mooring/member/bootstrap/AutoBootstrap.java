@@ -1,0 +1,217 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.machine.cluster.MemberIds;
+import io.mooring.member.datadir.EmptyDirectory;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.Syncs;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.membership.ClusterSearch;
+import io.mooring.membership.Newcomer;
+import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.membership.NewcomerDecision.Step;
+import io.mooring.net.tls.Tls;
+import io.mooring.peer.NewcomerNetwork;
+import io.mooring.peer.PeerEndpoint;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The start of a member with an empty log and {@code initial-cluster-state auto}. It blocks until a
+ * {@link ClusterSearch} has found its place, however long that takes. Meanwhile the peer URLs
+ * answer other newcomers, and the metrics URLs tell a supervisor that the member lives and is not
+ * ready.
+ */
+public final class AutoBootstrap {
+
+  private static final Logger LOG = LoggerFactory.getLogger(AutoBootstrap.class);
+
+  private static final long CHECK_CLOSING_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private final NodeConfig config;
+  private final VertxLoop loop;
+  private final Tls peerTls;
+  private final Tls clientTls;
+  private final BooleanSupplier closing;
+
+  /** The id in the data directory was removed from the cluster. */
+  public static final class RemovedException extends StartException {
+    private static final long serialVersionUID = 1L;
+
+    RemovedException() {
+      super("the member has been permanently removed from the cluster");
+    }
+  }
+
+  /**
+   * Prepares a start.
+   *
+   * @param closing whether the host no longer wants the member
+   */
+  public AutoBootstrap(
+      NodeConfig config, VertxLoop loop, Tls peerTls, Tls clientTls, BooleanSupplier closing) {
+    this.config = config;
+    this.loop = loop;
+    this.peerTls = peerTls;
+    this.clientTls = clientTls;
+    this.closing = closing;
+  }
+
+  /**
+   * Returns the bootstrap of a first start.
+   *
+   * @throws StartException names the setting and the rule that it breaks
+   */
+  public Bootstrap begin() {
+    Bootstrap.checkAutomatic(config);
+    try (EmptyDirectory directory =
+        EmptyDirectory.open(
+            config.dataDir(), config.disk().walDir(), Syncs.of(config.disk().syncs()))) {
+      while (true) {
+        long ownId = MemberIds.automatic(directory.id());
+        if (search(new Identity(0, ownId)) instanceof Place place) {
+          directory.setJoining(
+              place.members().stream().anyMatch(it -> it.getID() == ownId && it.getIsLearner()));
+          return bootstrap(place);
+        }
+        directory.renew();
+      }
+    }
+  }
+
+  /**
+   * Returns the bootstrap of a member that has found its place, but was stopped before the leader
+   * sent it any entry.
+   *
+   * @throws RemovedException if the cluster has removed it since
+   */
+  public Bootstrap resume(Identity identity) {
+    if (search(identity) instanceof Place place) {
+      return bootstrap(place);
+    }
+    throw new RemovedException();
+  }
+
+  private Bootstrap bootstrap(Place place) {
+    LOG.info(
+        "{} cluster {} as member {}",
+        place.founding() ? "founding" : "joining",
+        Long.toHexString(place.clusterId()),
+        Long.toHexString(place.memberId()));
+    return Bootstrap.at(config, place);
+  }
+
+  private Step search(Identity identity) {
+    long electionTimeoutNs = config.timing().electionTimeoutNs();
+    NewcomerNetwork network = new NewcomerNetwork(loop, peerTls, electionTimeoutNs);
+    ClusterSearch search =
+        new ClusterSearch(loop, newcomer(identity), callsOver(network), electionTimeoutNs);
+    Handler<HttpServerRequest> endpoint = network.endpoint(search::describe, search::calledBy);
+    List<InternalListeners> listeners = new ArrayList<>();
+    try {
+      listeners.add(
+          listen(config.urls().listenPeer(), peerTls, request -> servePeer(request, endpoint)));
+      listeners.add(listen(config.urls().listenMetrics(), clientTls, it -> serveProbe(it, search)));
+      Future<Step> found = search.start();
+      loop.execute(() -> checkClosing(search, found));
+      return Futures.awaitWithoutLimit(found, "looking for the cluster");
+    } finally {
+      search.stop(new StartException("the start has ended"));
+      loop.execute(network::close);
+      listeners.forEach(bound -> Futures.await(bound.close(), "closing the listeners"));
+    }
+  }
+
+  private Newcomer newcomer(Identity identity) {
+    SortedMap<String, List<String>> founders = new TreeMap<>();
+    config.cluster().members().forEach((name, urls) -> founders.put(name, PeerUrls.texts(urls)));
+    List<String> advertised = PeerUrls.texts(config.urls().advertisePeer());
+    Member member =
+        Member.newBuilder()
+            .setID(identity.memberId())
+            .setName(config.name())
+            .addAllPeerURLs(founders.getOrDefault(config.name(), advertised))
+            .build();
+    return new Newcomer(member, identity.clusterId(), founders, config.cluster().token());
+  }
+
+  private static ClusterSearch.Calls callsOver(NewcomerNetwork network) {
+    return new ClusterSearch.Calls() {
+      @Override
+      public Future<ClusterDescription> describe(
+          String url, DescribeCluster request, long timeoutNs) {
+        return network.describe(url, request, timeoutNs);
+      }
+
+      @Override
+      public Future<JoinAnswer> join(String url, JoinRequest request, long timeoutNs) {
+        return network.join(url, request, timeoutNs);
+      }
+    };
+  }
+
+  private InternalListeners listen(List<URI> urls, Tls tls, Handler<HttpServerRequest> handler) {
+    return Futures.await(InternalListeners.start(loop, urls, tls, handler), "listening");
+  }
+
+  private static void servePeer(HttpServerRequest request, Handler<HttpServerRequest> endpoint) {
+    if (PeerEndpoint.serves(request)) {
+      endpoint.handle(request);
+    } else {
+      InternalListeners.notFound(request);
+    }
+  }
+
+  /** A restart would not help a member that waits, so it passes the probes of liveness. */
+  private static void serveProbe(HttpServerRequest request, ClusterSearch search) {
+    String path = String.valueOf(request.path());
+    if (path.equals("/livez") || path.startsWith("/livez/")) {
+      respond(request, 200, "ok");
+    } else if (path.equals("/health")) {
+      boolean ofLiveness = String.valueOf(request.query()).contains("serializable=true");
+      JsonObject health =
+          new JsonObject()
+              .put("health", String.valueOf(ofLiveness))
+              .put("reason", ofLiveness ? "" : search.waitingFor());
+      respond(request, ofLiveness ? 200 : 503, health.encode());
+    } else {
+      respond(request, 503, "[-]membership failed: " + search.waitingFor());
+    }
+  }
+
+  private static void respond(HttpServerRequest request, int status, String line) {
+    request
+        .response()
+        .setStatusCode(status)
+        .putHeader("Content-Type", "text/plain; charset=utf-8")
+        .putHeader("X-Content-Type-Options", "nosniff")
+        .end(line + "\n");
+  }
+
+  private void checkClosing(ClusterSearch search, Future<Step> found) {
+    if (closing.getAsBoolean()) {
+      search.stop(new StartException("ended before it could serve: " + search.waitingFor()));
+    } else if (!found.isComplete()) {
+      loop.timer(CHECK_CLOSING_NS, () -> checkClosing(search, found));
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.mooring.member.datadir;
+
+import io.mooring.base.Check;
+import io.mooring.base.OwnerOnly;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A data directory whose member still looks for its cluster, locked while this object is open. It
+ * holds only its id, from which that of the member follows. The id outlasts a restart, since the
+ * others may have made a place for it already. All methods block.
+ */
+public final class EmptyDirectory implements AutoCloseable {
+
+  private final Path root;
+  private final DirectoryLock lock;
+  private final Syncs syncs;
+  private DirectoryFile file;
+
+  private EmptyDirectory(Path root, DirectoryLock lock, @Nullable Path walDir, Syncs syncs)
+      throws IOException {
+    this.root = root;
+    this.lock = lock;
+    this.syncs = syncs;
+    Check.that(MemberFolder.format(root) == null, "the directory is not empty");
+    DataDirectory.checkNoRestore(root);
+    LogDirectory log = new LogDirectory(root, walDir);
+    log.checkCreatable();
+    Path member = root.resolve(MemberFolder.NAME);
+    if (Files.exists(root.resolve(MemberFolder.FIRST_START))) {
+      // A first start that was killed has not connected, and this one may get other ids.
+      log.discard();
+      new EngineGenerations(root, syncs).discard();
+    } else if (!Files.isDirectory(member)) {
+      Files.createDirectory(member, OwnerOnly.DIRECTORY);
+      syncs.directory(root);
+      if (syncs == Syncs.ON) {
+        DataDirectory.syncParents(root);
+      }
+    }
+    DirectoryFile stored = DirectoryFile.read(root);
+    boolean unused = stored != null && stored.ids().getServedCount() == 0;
+    this.file = stored != null && unused ? stored : DirectoryFile.random();
+    file.write(root, syncs);
+  }
+
+  /**
+   * Locks a directory in which no first start has completed, and creates it if it is absent.
+   *
+   * @throws io.mooring.base.StartException names the path and the remedy
+   */
+  public static EmptyDirectory open(Path path, @Nullable Path walDir, Syncs syncs) {
+    Path root = path.toAbsolutePath().normalize();
+    try {
+      DataDirectory.createOrCheck(root);
+      DirectoryLock lock = DirectoryLock.take(root);
+      try {
+        return new EmptyDirectory(root, lock, walDir, syncs);
+      } catch (IOException | RuntimeException e) {
+        lock.close();
+        throw e;
+      }
+    } catch (IOException e) {
+      throw DataDirectory.refuse(root, e);
+    }
+  }
+
+  /** The random id of the directory. */
+  public long id() {
+    return file.ids().getOwn();
+  }
+
+  /** Gives the directory another id. */
+  public void renew() {
+    store(DirectoryFile.random());
+  }
+
+  /** See {@link DirectoryFile#joining}. */
+  public void setJoining(boolean joining) {
+    store(new DirectoryFile(file.ids(), joining));
+  }
+
+  private void store(DirectoryFile changed) {
+    try {
+      changed.write(root, syncs);
+      file = changed;
+    } catch (IOException e) {
+      throw DataDirectory.refuse(root, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      lock.close();
+    } catch (IOException e) {
+      throw DataDirectory.refuse(root, e);
+    }
+  }
+}

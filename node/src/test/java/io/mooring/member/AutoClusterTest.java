@@ -1,0 +1,226 @@
+package io.mooring.member;
+
+import static io.mooring.member.Machines.serve;
+import static io.mooring.testing.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.testing.Covers;
+import io.mooring.member.Machines.Machine;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real members with {@code --initial-cluster-state auto}. */
+@Tag("long")
+@SuppressWarnings("NullAway.Init") // set before each test
+class AutoClusterTest {
+
+  private Machines machines;
+  private Machine a;
+  private Machine b;
+  private Machine c;
+
+  @BeforeEach
+  void prepare(@TempDir Path directory) {
+    machines = new Machines(directory).flag("initial-cluster-state", "auto");
+    machines.flag("heartbeat-interval", "30").flag("election-timeout", "300");
+    a = machines.add("a");
+    b = machines.add("b");
+    c = machines.add("c");
+    machines.list(a, b, c);
+  }
+
+  @AfterEach
+  void stop() {
+    machines.close();
+  }
+
+  private static void awaitVoters(Machine... voters) {
+    List<Long> ids = Stream.of(voters).map(Machine::id).sorted(Long::compareUnsigned).toList();
+    for (Machine voter : voters) {
+      until(() -> voter.members().stream().map(Member::getID).toList().equals(ids));
+      until(() -> voter.members().stream().noneMatch(Member::getIsLearner));
+    }
+  }
+
+  @Test
+  @Covers({"R31", "P5"})
+  void foundingNeedsAllAndAnEmptiedMemberWaitsForAMajority() throws Exception {
+    a.start();
+    b.start();
+    a.awaitNotReady("waiting for the founders c \\(no answer");
+    assertThat(a.probe("/livez")).isEqualTo("200 ok\n");
+    c.flags.put("initial-cluster-token", "another");
+    c.start();
+    a.awaitNotReady("c \\(another name, initial-cluster or initial-cluster-token");
+    c.kill();
+    c.flags.clear();
+    serve(c);
+    a.awaitServing();
+    b.awaitServing();
+
+    c.kill();
+    a.put("paid");
+    b.kill();
+    long oldId = a.id();
+    Path oldDisk = a.loseDisk();
+    a.start();
+    c.start();
+    a.awaitNotReady("waiting for a leader.*If a majority is lost for good");
+    serve(b);
+    a.awaitServing();
+    assertThat(a.id()).isNotEqualTo(oldId);
+    assertThat(a.probe("/readyz")).isEqualTo("200 ok\n");
+    assertThat(a.keys()).containsExactly("paid");
+    awaitVoters(a, b, c);
+
+    Path newDisk = a.loseDisk();
+    Files.move(oldDisk, a.dataDir);
+    a.start();
+    assertThat(a.awaitEnd()).contains("permanently removed");
+    assertThat(a.dataDir.resolve("member/FORMAT")).exists();
+    a.putBack(newDisk);
+    serve(a);
+    awaitVoters(a, b, c);
+  }
+
+  @Test
+  @Covers("R31")
+  void afterTwoLostDisksAllWaitUntilTheSurvivorIsForced() {
+    serve(a, b, c);
+    a.put("old");
+    assertThat(c.keys()).containsExactly("old");
+    long clusterId = c.clusterId();
+    c.kill();
+    a.loseDisk();
+    b.loseDisk();
+    a.start();
+    b.start();
+    a.awaitNotReady("waiting for the founders c");
+    c.start();
+    a.awaitNotReady("waiting for a leader");
+    b.awaitNotReady("waiting for a leader");
+
+    c.kill();
+    c.flags.put("force-new-cluster", "true");
+    serve(c);
+    a.awaitServing();
+    b.awaitServing();
+    awaitVoters(a, b, c);
+    assertThat(a.clusterId()).isEqualTo(clusterId);
+    assertThat(b.keys()).containsExactly("old");
+  }
+
+  @Test
+  @Covers({"R31", "R33"})
+  void growsFromOneToThreeToFiveUnderLoadAndOutlivesItsFounders() {
+    a.flags.put("initial-cluster-state", "new");
+    a.flags.put("initial-cluster", "a=" + a.peerUrl);
+    serve(a);
+    b.start();
+    b.awaitNotReady("the leader does not run with initial-cluster-state auto");
+    a.kill();
+    a.flags.clear();
+    serve(a);
+
+    List<String> written = new CopyOnWriteArrayList<>();
+    AtomicBoolean writing = new AtomicBoolean(true);
+    CompletableFuture<Void> load =
+        CompletableFuture.runAsync(
+            () -> {
+              while (writing.get()) {
+                String key = "key-" + written.size();
+                a.put(key);
+                written.add(key);
+              }
+            },
+            task -> new Thread(task).start());
+    Machine d = machines.add("d");
+    Machine e = machines.add("e");
+    try {
+      serve(c);
+      b.awaitServing();
+      awaitVoters(a, b, c);
+      serve(d, e);
+      awaitVoters(a, b, c, d, e);
+    } finally {
+      writing.set(false);
+      load.join();
+    }
+    assertThat(e.keys()).isNotEmpty().containsExactlyInAnyOrderElementsOf(written);
+
+    List.of(a, b, c).forEach(Machine::loseDisk);
+    List.of(a, b, c).forEach(Machine::start);
+    a.awaitNotReady("waiting for a leader of cluster " + Long.toHexString(e.clusterId()));
+  }
+
+  @Test
+  @Covers({"R32", "R33"})
+  void aReplacementOutlastsASlowSnapshotAndTheDeathOfTheLeader() throws Exception {
+    machines.flag("snapshot-send-rate-bytes", "1048576");
+    serve(a, b, c);
+    for (int i = 0; i < 6; i++) {
+      a.put("key-" + i, 1 << 20);
+    }
+    until(() -> Stream.of(a, b, c).anyMatch(Machine::leads));
+    Machine emptied = Stream.of(a, b, c).filter(it -> !it.leads()).findFirst().orElseThrow();
+    List<Machine> others = Stream.of(a, b, c).filter(it -> !it.equals(emptied)).toList();
+    emptied.loseDisk();
+    emptied.start();
+    emptied.awaitOpen();
+    Machine leader = others.get(0).leads() ? others.get(0) : others.get(1);
+    assertThat(leader.members()).filteredOn(Member::getIsLearner).hasSize(1);
+    leader.kill();
+
+    emptied.kill();
+    emptied.start();
+    emptied.awaitNotReady("failed");
+    assertThat(emptied.serves()).isFalse();
+    serve(leader);
+    emptied.awaitServing();
+    awaitVoters(a, b, c);
+    assertThat(emptied.keys()).hasSize(6);
+  }
+
+  @Test
+  @Covers("R32")
+  void theOperatorHasTheLastWord() {
+    serve(a, b, c);
+    Machine d = machines.add("d");
+    d.flags.put("initial-cluster-token", "another");
+    d.start();
+    d.awaitNotReady("the leader has another initial-cluster-token");
+    d.kill();
+    d.flags.clear();
+
+    d.flags.put("election-timeout", "3000"); // it asks to vote after ten of them
+    d.start();
+    d.awaitOpen();
+    a.keys(); // so that it has applied the addition
+    a.removeMember(
+        a.members().stream().filter(Member::getIsLearner).findAny().orElseThrow().getID());
+    assertThat(d.awaitEnd()).contains("its next start joins anew");
+    assertThat(d.dataDir.resolve("member")).doesNotExist();
+
+    d.flags.clear();
+    a.addMember(d, true);
+    serve(d);
+    assertThat(d.members()).filteredOn(Member::getIsLearner).hasSize(1);
+
+    a.removeMember(c.id());
+    assertThat(c.awaitEnd()).contains("permanently removed");
+    c.start();
+    assertThat(c.awaitEnd()).contains("permanently removed");
+    assertThat(c.dataDir.resolve("member/FORMAT")).exists();
+  }
+}

@@ -1,0 +1,162 @@
+package io.mooring.membership;
+
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.membership.LeaderDecision.Change;
+import io.mooring.membership.LeaderDecision.Facts;
+import io.mooring.membership.LeaderDecision.Refuse;
+import io.mooring.membership.LeaderDecision.Removed;
+import io.mooring.membership.LeaderDecision.Rules;
+import io.mooring.membership.LeaderDecision.Step;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.MemberLinks;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers newcomers as the leader: gathers the facts, and carries out the steps of {@link
+ * LeaderDecision}, for one request at a time. It acts only when a newcomer asks, so a learner that
+ * blocks no other is never dropped. Confined to one loop.
+ */
+public final class JoinService {
+
+  private static final Logger LOG = LoggerFactory.getLogger(JoinService.class);
+
+  /** Election timeouts without progress after which a learner is stalled: five minutes. */
+  private static final int STALL_TIMEOUTS = 300;
+
+  private final Loop loop;
+  private final long memberId;
+  private final Rules rules;
+  private final Consensus consensus;
+  private final MemberLinks links;
+  private final LongPredicate receivesSnapshot;
+  private final long stallNs;
+
+  private Map<Long, Progress> learners = Map.of();
+  private boolean busy;
+
+  /** Where a learner has stood since some time, as the leader of a term sees it. */
+  private record Progress(long term, long matchIndex, long sinceNs) {}
+
+  /**
+   * Creates the service of a member.
+   *
+   * @param receivesSnapshot whether a member receives or loads a snapshot from this one
+   */
+  public JoinService(
+      Loop loop,
+      long memberId,
+      Rules rules,
+      Consensus consensus,
+      MemberLinks links,
+      LongPredicate receivesSnapshot,
+      long electionTimeoutNs) {
+    this.loop = loop;
+    this.memberId = memberId;
+    this.rules = rules;
+    this.consensus = consensus;
+    this.links = links;
+    this.receivesSnapshot = receivesSnapshot;
+    this.stallNs = STALL_TIMEOUTS * electionTimeoutNs;
+  }
+
+  /** Serves {@link LeaderDecision#join}. The future never fails. */
+  public Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
+    return serve(facts -> LeaderDecision.join(rules, facts, request, certified), deadlineNs);
+  }
+
+  /** Serves {@link LeaderDecision#promote}. The future never fails. */
+  public Future<JoinAnswer> promote(long learnerId, long deadlineNs) {
+    return serve(facts -> LeaderDecision.promote(rules, facts, learnerId), deadlineNs);
+  }
+
+  private Future<JoinAnswer> serve(Function<Facts, Step> decision, long deadlineNs) {
+    if (busy) {
+      return obstacle("the leader is answering another newcomer");
+    }
+    busy = true;
+    return step(decision, deadlineNs)
+        .recover(cause -> obstacle(String.valueOf(cause.getMessage())))
+        .andThen(answered -> busy = false);
+  }
+
+  /** The read proves that a quorum is there, and brings in the changes of earlier leaders. */
+  private Future<JoinAnswer> step(Function<Facts, Step> decision, long deadlineNs) {
+    return consensus
+        .linearizable(loop, deadlineNs)
+        .compose(
+            view -> {
+              if (consensus.status().leaderId() != memberId) {
+                return obstacle("the leader has changed");
+              }
+              Step step = decision.apply(facts(view));
+              if (step instanceof Change change) {
+                return carryOut(change, decision, deadlineNs);
+              }
+              return step instanceof Refuse refuse
+                  ? obstacle(refuse.reason())
+                  : Future.succeededFuture(
+                      JoinAnswer.newBuilder().setRemoved(step instanceof Removed).build());
+            });
+  }
+
+  private Future<JoinAnswer> carryOut(
+      Change change, Function<Facts, Step> decision, long deadlineNs) {
+    LOG.info("{}", change.description());
+    return consensus
+        .propose(loop, change.command(), deadlineNs)
+        .compose(
+            outcome ->
+                outcome.refusal() == null
+                    ? step(decision, deadlineNs)
+                    : obstacle(outcome.refusal().text()));
+  }
+
+  private Facts facts(View view) {
+    MemberTable members = view.members();
+    Set<Long> connected = new HashSet<>(Set.of(memberId));
+    members.list().stream()
+        .filter(member -> links.connectedNs(member.getID()) >= 0)
+        .forEach(member -> connected.add(member.getID()));
+    return new Facts(members, view.auth().enabled(), connected, stalled(members, connected));
+  }
+
+  /** A newcomer that waits asks often, so the learner in its way is observed often enough. */
+  private Set<Long> stalled(MemberTable members, Set<Long> connected) {
+    long term = consensus.status().term();
+    long nowNs = loop.nowNs();
+    Map<Long, Progress> now = new HashMap<>();
+    Set<Long> stalled = new HashSet<>();
+    for (long learner : members.learners()) {
+      Progress progress = learners.get(learner);
+      long matchIndex = links.matchIndex(learner);
+      if (progress == null
+          || progress.term != term
+          || progress.matchIndex != matchIndex
+          || (connected.contains(learner) && receivesSnapshot.test(learner))) {
+        progress = new Progress(term, matchIndex, nowNs);
+      }
+      now.put(learner, progress);
+      if (nowNs - progress.sinceNs >= stallNs) {
+        stalled.add(learner);
+      }
+    }
+    learners = now;
+    return stalled;
+  }
+
+  private static Future<JoinAnswer> obstacle(String reason) {
+    return Future.succeededFuture(JoinAnswer.newBuilder().setObstacle(reason).build());
+  }
+}

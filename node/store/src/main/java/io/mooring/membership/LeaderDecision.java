@@ -1,0 +1,228 @@
+package io.mooring.membership;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.AddMember;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.PromoteMember;
+import io.mooring.api.internalpb.RemoveMember;
+import io.mooring.machine.cluster.MemberIds;
+import io.mooring.machine.cluster.MemberTable;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the leader does next for a newcomer. Pure functions.
+ *
+ * <p>A voter is removed only for a newcomer that has its peer URL, only while it is not connected,
+ * and only when that newcomer can be added next (R32). There is one newcomer at a time. It is
+ * recognized by {@linkplain MemberIds#isAutomatic its id}, so a learner that an operator has added
+ * is neither promoted nor dropped.
+ */
+public final class LeaderDecision {
+
+  private static final String NOT_AUTO = "the leader does not run with initial-cluster-state auto";
+
+  private LeaderDecision() {}
+
+  /** The next step of the leader. */
+  public sealed interface Step {}
+
+  /**
+   * It proposes a change, and decides again when that is applied.
+   *
+   * @param description for the log
+   */
+  public record Change(Command command, String description) implements Step {}
+
+  /** The request is fulfilled. */
+  public record Done() implements Step {}
+
+  /** The newcomer's id was removed from the cluster. */
+  public record Removed() implements Step {}
+
+  /** The newcomer may ask again later. The reason is for the operator. */
+  public record Refuse(String reason) implements Step {}
+
+  /**
+   * The settings of the leader.
+   *
+   * @param auto whether it runs with initial-cluster-state auto
+   * @param tokenDigest see {@link Newcomer#tokenDigest}
+   */
+  public record Rules(long clusterId, boolean auto, ByteString tokenDigest, int maxLearners) {}
+
+  /**
+   * What the leader knows.
+   *
+   * @param members with every change that was committed before the request
+   * @param hasUsers whether authentication is enabled
+   * @param connected the leader, and the members that it is connected with
+   * @param stalled learners that have made no progress for long
+   */
+  public record Facts(
+      MemberTable members, boolean hasUsers, Set<Long> connected, Set<Long> stalled) {}
+
+  /**
+   * Returns the next step for a newcomer that asks to be added.
+   *
+   * @param certified whether it has shown a peer certificate for the hosts of all its peer URLs
+   */
+  public static Step join(Rules rules, Facts facts, JoinRequest request, boolean certified) {
+    String distrust = distrust(rules, facts, request, certified);
+    if (distrust != null) {
+      return new Refuse(distrust);
+    }
+    Member newcomer = request.getMember();
+    if (facts.members.wasRemoved(newcomer.getID())) {
+      return new Removed();
+    }
+    if (facts.members.get(newcomer.getID()) != null) {
+      return new Done();
+    }
+    List<Member> predecessors =
+        facts.members.list().stream().filter(member -> sharePeerUrl(member, newcomer)).toList();
+    String conflict = conflict(facts, newcomer, predecessors);
+    if (conflict != null) {
+      return new Refuse(conflict);
+    }
+    for (Member member : facts.members.list()) {
+      if (member.getIsLearner() && MemberIds.isAutomatic(member.getID())) {
+        return afterEarlierNewcomer(facts, member, predecessors);
+      }
+    }
+    int learnerCount = facts.members.learners().size();
+    if (learnerCount >= rules.maxLearners) {
+      return new Refuse("the cluster has as many learners as max-learners allows");
+    }
+    if (!predecessors.isEmpty()) {
+      return remove(predecessors.get(0), "an empty member has its peer URL");
+    }
+    Member absent = absentVoter(facts);
+    if (absent != null && facts.members.voters().size() % 2 == 1) {
+      return new Refuse(
+          "one more voter would raise the quorum while %s is not connected; start or remove it"
+              .formatted(describe(absent)));
+    }
+    return add(newcomer, learnerCount + 1);
+  }
+
+  /** Returns the next step for a newcomer that has caught up, and asks to become a voter. */
+  public static Step promote(Rules rules, Facts facts, long memberId) {
+    Member member = facts.members.get(memberId);
+    if (member == null) {
+      return new Removed();
+    }
+    if (!member.getIsLearner()) {
+      return new Done();
+    }
+    if (!rules.auto) {
+      return new Refuse(NOT_AUTO);
+    }
+    if (!MemberIds.isAutomatic(memberId)) {
+      return new Refuse("a learner that was added by hand is promoted by hand");
+    }
+    if (!facts.connected.contains(memberId)) {
+      return new Refuse("the leader is not connected with this member");
+    }
+    return change(
+        Command.newBuilder().setPromoteMember(PromoteMember.newBuilder().setId(memberId)),
+        "promoting " + describe(member) + ": it has caught up");
+  }
+
+  /** Returns why the caller gets none of the cluster's data, or null. */
+  private static @Nullable String distrust(
+      Rules rules, Facts facts, JoinRequest request, boolean certified) {
+    if (request.getClusterId() != rules.clusterId) {
+      return "the leader belongs to another cluster";
+    }
+    if (!rules.auto) {
+      return NOT_AUTO;
+    }
+    if (!request.getTokenDigest().equals(rules.tokenDigest)) {
+      return "the leader has another initial-cluster-token";
+    }
+    if (facts.hasUsers && !certified) {
+      return "the cluster has users, so a newcomer needs peer-client-cert-auth and a peer"
+          + " certificate for its host; or add it by hand, with member add --learner";
+    }
+    return null;
+  }
+
+  /** Returns why the newcomer does not fit among the members, or null. */
+  private static @Nullable String conflict(
+      Facts facts, Member newcomer, List<Member> predecessors) {
+    if (!MemberIds.isAutomatic(newcomer.getID())) {
+      return "the cluster does not know the id of this member; empty its data directory";
+    }
+    if (predecessors.size() > 1) {
+      return "several members have peer URLs of this one";
+    }
+    for (Member member : facts.members.list()) {
+      if (!predecessors.contains(member)) {
+        if (!member.getName().isEmpty() && member.getName().equals(newcomer.getName())) {
+          return describe(member) + " has this name, at other peer URLs; remove it first";
+        }
+      } else if (facts.connected.contains(member.getID())) {
+        return describe(member) + " has a peer URL of this member, and is connected";
+      } else if (member.getIsLearner() && !MemberIds.isAutomatic(member.getID())) {
+        return describe(member) + " is a learner that was added by hand; remove it first";
+      }
+    }
+    return null;
+  }
+
+  private static Step afterEarlierNewcomer(Facts facts, Member earlier, List<Member> predecessors) {
+    if (predecessors.contains(earlier)) {
+      return remove(earlier, "an empty member has its peer URL");
+    }
+    return facts.stalled.contains(earlier.getID())
+        ? remove(earlier, "it makes no progress as a learner, and another newcomer waits")
+        : new Refuse(describe(earlier) + " joins first");
+  }
+
+  private static @Nullable Member absentVoter(Facts facts) {
+    return facts.members.list().stream()
+        .filter(member -> !member.getIsLearner() && !facts.connected.contains(member.getID()))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static boolean sharePeerUrl(Member some, Member other) {
+    return !Collections.disjoint(some.getPeerURLsList(), other.getPeerURLsList());
+  }
+
+  /** The limit makes the command fail if another learner is added before it. */
+  private static Change add(Member newcomer, int maxLearners) {
+    AddMember.Builder add =
+        AddMember.newBuilder()
+            .setId(newcomer.getID())
+            .addAllPeerUrls(newcomer.getPeerURLsList())
+            .setLearner(true)
+            .setMaxLearners(maxLearners);
+    return change(
+        Command.newBuilder().setAddMember(add), "adding " + describe(newcomer) + " as a learner");
+  }
+
+  private static Change remove(Member member, String reason) {
+    return change(
+        Command.newBuilder().setRemoveMember(RemoveMember.newBuilder().setId(member.getID())),
+        "removing " + describe(member) + ": " + reason);
+  }
+
+  private static Change change(Command.Builder command, String description) {
+    return new Change(command.setByMember(true).build(), description);
+  }
+
+  /** A member has no name before it has served. */
+  static String describe(Member member) {
+    String label =
+        member.getName().isEmpty()
+            ? "at " + String.join(",", member.getPeerURLsList())
+            : member.getName();
+    return "member %s (%x)".formatted(label, member.getID());
+  }
+}

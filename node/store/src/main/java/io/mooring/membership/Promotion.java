@@ -1,0 +1,126 @@
+package io.mooring.membership;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.raft.Consensus;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a learner that has joined by itself ask for its promotion, once it has kept up with the
+ * leader for ten election timeouts (R33).
+ *
+ * <p>A linearizable read ends when this member has <em>applied</em> all that the leader had
+ * committed. So it keeps up as long as such reads end soon, one after another. The leader's own
+ * knowledge would not do: it sees only what the learner has written to its log. Confined to one
+ * loop.
+ */
+public final class Promotion {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Promotion.class);
+
+  // In election timeouts.
+  private static final int KEEP_UP_TIMEOUTS = 10;
+  private static final int MAX_LAG_TIMEOUTS = 3;
+
+  private static final int READS_PER_TIMEOUT = 4;
+
+  private final Loop loop;
+  private final long memberId;
+  private final Consensus consensus;
+  private final LongFunction<Future<JoinAnswer>> askLeader;
+  private final long electionTimeoutNs;
+  private final Promise<Void> voting;
+
+  /** When the last successful read began. */
+  private long caughtUpNs;
+
+  private long keepsUpSinceNs;
+  private String obstacle = "";
+
+  /**
+   * Prepares the promotion of a learner.
+   *
+   * @param askLeader sends the request to the member with an id; its future completes on the loop
+   */
+  public Promotion(
+      Loop loop,
+      long memberId,
+      Consensus consensus,
+      LongFunction<Future<JoinAnswer>> askLeader,
+      long electionTimeoutNs) {
+    this.loop = loop;
+    this.memberId = memberId;
+    this.consensus = consensus;
+    this.askLeader = askLeader;
+    this.electionTimeoutNs = electionTimeoutNs;
+    this.voting = loop.promise();
+  }
+
+  /**
+   * Begins. Any thread; once.
+   *
+   * @return completes when this member votes; fails when its consensus stops
+   */
+  public Future<Void> start() {
+    loop.execute(
+        () -> {
+          LOG.info("this member is a learner, and asks to vote once it keeps up with the leader");
+          caughtUpNs = loop.nowNs();
+          keepsUpSinceNs = caughtUpNs;
+          read();
+        });
+    return voting.future();
+  }
+
+  private void read() {
+    long beganNs = loop.nowNs();
+    consensus
+        .linearizable(loop, beganNs + electionTimeoutNs)
+        .onComplete(view -> onRead(view, beganNs));
+  }
+
+  private void onRead(AsyncResult<View> read, long beganNs) {
+    if (read.cause() instanceof EtcdException refused && refused.error() == EtcdError.STOPPED) {
+      voting.fail(refused);
+    } else if (consensus.view().members().voters().contains(memberId)) {
+      voting.complete();
+    } else if (read.succeeded() && hasKeptUp(beganNs)) {
+      askLeader.apply(consensus.status().leaderId()).onComplete(this::onAnswer);
+    } else {
+      readLater();
+    }
+  }
+
+  private boolean hasKeptUp(long readBeganNs) {
+    long nowNs = loop.nowNs();
+    if (nowNs - caughtUpNs > MAX_LAG_TIMEOUTS * electionTimeoutNs) {
+      keepsUpSinceNs = nowNs;
+    }
+    caughtUpNs = readBeganNs;
+    return nowNs - keepsUpSinceNs >= KEEP_UP_TIMEOUTS * electionTimeoutNs;
+  }
+
+  private void onAnswer(AsyncResult<JoinAnswer> answer) {
+    String reason =
+        answer.succeeded()
+            ? answer.result().getObstacle()
+            : String.valueOf(answer.cause().getMessage());
+    if (!reason.isEmpty() && !reason.equals(obstacle)) {
+      LOG.warn("this member is not promoted yet: {}", reason);
+    }
+    obstacle = reason;
+    readLater();
+  }
+
+  private void readLater() {
+    loop.timer(electionTimeoutNs / READS_PER_TIMEOUT, this::read);
+  }
+}

@@ -1,0 +1,20 @@
+/**
+ * How members without data find their way into a cluster, with {@code initial-cluster-state auto}.
+ * Internal.
+ *
+ * <pre>
+ *   a newcomer                                        the leader
+ *   ClusterSearch, by NewcomerDecision   -- join -->  JoinService, by LeaderDecision
+ *   runs as a learner                                   removes its predecessor, adds it
+ *   Promotion, once it keeps up       -- promote -->    makes it a voter
+ * </pre>
+ *
+ * <p>The two decisions are pure functions, and their drivers run on any loop, so the simulator runs
+ * all of them. Each step can be repeated, and a new leader needs no memory of earlier ones. Only
+ * the ordinary commands of membership are replicated. Nothing here shrinks a cluster, restores one,
+ * or removes a voter for its absence alone.
+ */
+@NullMarked
+package io.mooring.membership;
+
+import org.jspecify.annotations.NullMarked;
