@@ -41,7 +41,10 @@ metadata:
   labels: {app.kubernetes.io/name: mooring}
 spec:
   serviceName: mooring-members
+  # More replicas join by themselves. Before you lower this, run "mooring member remove".
   replicas: 3
+  # A removed member stays out as long as it has its data, so its claim must go with it.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
   # No member serves before a majority runs, so they start together. An update still replaces them
   # one by one, each after the previous one is ready.
   podManagementPolicy: Parallel
@@ -80,10 +83,14 @@ spec:
             - {name: MOORING_LISTEN_PEER_URLS, value: "http://0.0.0.0:2380"}
             - name: MOORING_INITIAL_ADVERTISE_PEER_URLS
               value: http://$(POD_NAME).mooring-members:2380
+            - {name: MOORING_INITIAL_CLUSTER_STATE, value: auto}
+            # The founders. This list stays as it is when the cluster grows.
             - name: MOORING_INITIAL_CLUSTER
               value: >-
                 mooring-0=http://mooring-0.mooring-members:2380,mooring-1=http://mooring-1.mooring-members:2380,mooring-2=http://mooring-2.mooring-members:2380
             - {name: MOORING_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381"}
+            # 2 GiB. The rest of the volume is for the log, the engine's overhead, and a snapshot.
+            - {name: MOORING_QUOTA_BACKEND_BYTES, value: "2147483648"}
             # Half of the memory for the heap; the storage engine uses the rest for caches.
             - {name: JDK_JAVA_OPTIONS, value: "-XX:MaxRAMPercentage=50"}
           ports:
@@ -91,6 +98,7 @@ spec:
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
           # A start reads the data, which takes long only with the memory engine: it has 10 minutes.
+          # A member that waits for its cluster passes /livez, and /readyz says for whom it waits.
           startupProbe:
             httpGet: {path: /livez, port: metrics}
             periodSeconds: 5

@@ -2,7 +2,7 @@
 # Choose it before the first start: the addresses of members are part of their identity. It needs a
 # secret with a certificate for all members:
 #
-#   mooring cert member mooring=mooring,mooring-0.mooring-members,mooring-1.mooring-members,mooring-2.mooring-members
+#   mooring cert member 'mooring=mooring,*.mooring-members'
 #   kubectl create secret generic mooring-tls --from-file=certs/mooring
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

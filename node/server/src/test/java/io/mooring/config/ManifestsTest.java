@@ -23,7 +23,7 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
  */
 class ManifestsTest {
 
-  private static final Path CONF = Path.of("").toAbsolutePath().resolveSibling("conf");
+  private static final Path CONF = Path.of("../../conf").toAbsolutePath().normalize();
   private static final String IMAGE_SETTINGS =
       CONF.resolve("packages/image/mooring.yml").toString();
 
@@ -123,6 +123,8 @@ class ManifestsTest {
             settings.get("MOORING_NAME")
                 + "="
                 + settings.get("MOORING_INITIAL_ADVERTISE_PEER_URLS"));
+    assertThat(config.cluster().auto()).isTrue();
+    assertThat(config.limits().quotaBytes()).isPositive();
     assertThat(config.urls().listenClient()).extracting(URI::getPort).containsExactly(2379);
     return config;
   }
