@@ -25,6 +25,7 @@ import io.mooring.cli.registry.ControlCommand;
 import io.mooring.cli.registry.DeregisterCommand;
 import io.mooring.cli.registry.RegisterCommand;
 import io.mooring.cli.registry.ServicesCommand;
+import io.mooring.cli.revert.RevertCommand;
 import io.mooring.cli.snapshot.SnapshotCommand;
 import io.mooring.config.ConfigException;
 import io.mooring.config.Nearest;
@@ -69,6 +70,7 @@ public final class Commands {
           RoleCommand.class,
           AuthCommand.class,
           SnapshotCommand.class,
+          RevertCommand.class,
           ImportCommand.class,
           BenchCommand.class,
           SimCommand.class,

@@ -29,8 +29,8 @@ final class ImportRules {
       # the program
       server
       cli
-      cli.auth  cli.cert  cli.cluster  cli.importing  cli.inspect  cli.keys  cli.registry
-      cli.snapshot
+      cli.admin   cli.auth   cli.cert   cli.cluster   cli.importing
+      cli.inspect   cli.keys   cli.registry   cli.revert   cli.snapshot
       cli.process
       cli.command   cli.plugin
 

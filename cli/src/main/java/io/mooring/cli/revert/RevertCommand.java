@@ -1,0 +1,246 @@
+package io.mooring.cli.revert;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.backup.BackupKeys;
+import io.mooring.base.StartException;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.RangeOptions;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
+import io.mooring.cli.command.Values;
+import io.mooring.cli.revert.Difference.Action;
+import io.mooring.cli.revert.Difference.Version;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.MooringException;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring revert}. It works with etcd, too. */
+@CommandLine.Command(
+    name = "revert",
+    description = {
+      "Puts keys back to what they were at a revision, or in a backup.",
+      "",
+      "Without --apply it only shows what it would do. It writes new revisions, so watchers follow."
+          + " Keys with leases are skipped. The exit code is 1 if another client has written one of"
+          + " the keys meanwhile."
+    })
+public final class RevertCommand extends ClientCommand {
+
+  /** Of a longer value, only so much is shown: from shortly before the first difference. */
+  private static final int EXCERPT_BYTES = 160;
+
+  private static final int CONTEXT_BYTES = 40;
+
+  @Mixin private RangeOptions keys = new RangeOptions();
+
+  @Option(
+      names = "--to-revision",
+      order = 10,
+      paramLabel = "N",
+      description = "the last revision before the mistake")
+  private @Nullable String toRevision;
+
+  @Option(
+      names = "--from",
+      order = 11,
+      paramLabel = "FILE",
+      description = "a backup, which also reaches past a compaction")
+  private @Nullable Path backup;
+
+  @Option(
+      names = "--delete-newer",
+      order = 12,
+      description = "deletes keys that did not exist then")
+  private boolean deleteNewer;
+
+  @Option(names = "--apply", order = 13, description = "writes the changes")
+  private boolean apply;
+
+  private int written;
+  private int conflicts;
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    if ((toRevision == null) == (backup == null)) {
+      throw UsageException.syntax("revert needs one of --to-revision and --from");
+    }
+    if (keys.isEmptyPrefix()) {
+      throw UsageException.invalid("the prefix is empty; for all keys, say '' --from-key");
+    }
+    KeyRange range = keys.range();
+    BlockingClient store = cluster.client().blocking();
+    Iterator<Version> earlier = readEarlier(store, range);
+    long revision = store.execute(Get.of(range).countOnly()).revision();
+    List<Difference> differences =
+        Difference.between(scan(store, range, revision), earlier, deleteNewer);
+    List<Difference> changes = differences.stream().filter(it -> it.action().writes()).toList();
+    differences.stream()
+        .filter(it -> !apply || !it.action().writes())
+        .forEach(it -> show(invocation, it, word(it.action())));
+    noteUntouched(differences, invocation.err());
+    if (changes.isEmpty()) {
+      invocation.err().println("mooring: there is nothing to write");
+    } else if (apply) {
+      write(store, changes, revision, invocation);
+    } else {
+      invocation
+          .err()
+          .println("mooring: nothing is written yet; --apply changes " + count(changes.size()));
+    }
+    return conflicts == 0 ? 0 : 1;
+  }
+
+  private Iterator<Version> readEarlier(BlockingClient store, KeyRange range) {
+    if (backup == null) {
+      return scan(
+          store,
+          range,
+          Values.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
+    }
+    if (!Files.isRegularFile(backup)) {
+      throw UsageException.invalid("from", backup.toString(), "no such file");
+    }
+    try {
+      return BackupKeys.read(backup, key -> range.contains(Bytes.of(key.toByteArray()))).stream()
+          .map(
+              stored ->
+                  new Version(
+                      Bytes.of(stored.getKey().toByteArray()),
+                      Bytes.of(stored.getValue().toByteArray()),
+                      stored.getLease(),
+                      stored.getModRevision()))
+          .iterator();
+    } catch (IOException e) {
+      throw new StartException("revert: " + backup + ": " + e.getMessage());
+    }
+  }
+
+  private static Iterator<Version> scan(BlockingClient store, KeyRange range, long revision) {
+    return store.scan(Get.of(range).atRevision(revision)).map(Version::of).iterator();
+  }
+
+  private void write(
+      BlockingClient store, List<Difference> changes, long revision, Invocation invocation) {
+    PrintStream err = invocation.err();
+    RevertWriter writer =
+        new RevertWriter(
+            store,
+            change -> {
+              written++;
+              show(invocation, change, word(change.action()));
+            },
+            change -> {
+              conflicts++;
+              show(invocation, change, "conflict");
+            });
+    try {
+      writer.write(changes);
+    } catch (MooringException e) {
+      err.printf(
+          "mooring: stopped after %d of %s; the command may be run again%n",
+          written, count(changes.size()));
+      throw e;
+    }
+    err.printf(
+        "mooring: reverted %d of %s; the state before is revision %d%n",
+        written, count(changes.size()), revision);
+    if (conflicts > 0) {
+      err.printf(
+          "mooring: others have written %s meanwhile; look again without --apply%n",
+          count(conflicts));
+    }
+  }
+
+  private static void noteUntouched(List<Difference> differences, PrintStream err) {
+    long newer = differences.stream().filter(it -> it.action() == Action.KEEP).count();
+    long leased = differences.stream().filter(it -> it.action() == Action.SKIP).count();
+    if (newer > 0) {
+      err.println(
+          "mooring: keeping " + count(newer) + " that did not exist then; see --delete-newer");
+    }
+    if (leased > 0) {
+      err.println("mooring: skipping " + count(leased) + " with a lease");
+    }
+  }
+
+  private static String count(long keys) {
+    return keys == 1 ? "1 key" : keys + " keys";
+  }
+
+  private static String word(Action action) {
+    return action.name().toLowerCase(Locale.ROOT);
+  }
+
+  private void show(Invocation invocation, Difference difference, String word) {
+    JsonObject object = SafeText.put(JsonObject.of("action", word), "key", difference.key());
+    StringBuilder text = new StringBuilder(word + " " + SafeText.of(difference.key().toArray()));
+    boolean withValues = difference.action().writes() && !word.equals("conflict");
+    Bytes current = difference.current();
+    Bytes earlier = difference.earlier();
+    int differsAt =
+        current == null || earlier == null
+            ? 0
+            : Arrays.mismatch(current.toArray(), earlier.toArray());
+    if (withValues && current != null) {
+      SafeText.put(object, "current", current);
+      text.append("\n  - ").append(excerpt(current.toArray(), differsAt));
+    }
+    if (withValues && earlier != null) {
+      SafeText.put(object, "value", earlier);
+      text.append("\n  + ").append(excerpt(earlier.toArray(), differsAt));
+    }
+    print(invocation, text.toString(), object);
+  }
+
+  private static String excerpt(byte[] value, int differsAt) {
+    if (value.length <= EXCERPT_BYTES) {
+      return SafeText.of(value);
+    }
+    int from = characterStart(value, Math.max(0, differsAt - CONTEXT_BYTES));
+    int to = characterStart(value, Math.min(value.length, from + EXCERPT_BYTES));
+    return "%s  (bytes %d to %d of %d)"
+        .formatted(SafeText.of(Arrays.copyOfRange(value, from, to)), from, to, value.length);
+  }
+
+  /** Steps back over the continuation bytes of UTF-8, of which a character has up to three. */
+  private static int characterStart(byte[] value, int offset) {
+    int start = offset;
+    while (start > Math.max(0, offset - 3)
+        && start < value.length
+        && (value[start] & 0xc0) == 0x80) {
+      start--;
+    }
+    return start;
+  }
+
+  @Override
+  protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
+    return switch (refusal) {
+      case COMPACTED ->
+          backup == null
+              ? "revision " + toRevision + " has been compacted; use a backup: --from FILE"
+              : "a compaction has interrupted the reading; run the command again";
+      case FUTURE_REVISION ->
+          "revision %s is in the future; the current one is %d"
+              .formatted(toRevision, cluster.await(cluster.client().cluster().status()).revision());
+      default -> null;
+    };
+  }
+}

@@ -1,0 +1,149 @@
+package io.mooring.cli.revert;
+
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
+import io.mooring.client.Compare;
+import io.mooring.client.Delete;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringException;
+import io.mooring.client.Op;
+import io.mooring.client.Put;
+import io.mooring.client.Txn;
+import io.mooring.client.TxnResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Writes the changes of a revert, each only if its key is still as it was read.
+ *
+ * <p>If the cluster takes all changes in one transaction, they are written together or not at all.
+ * Otherwise they are written in batches, and a conflict holds back only its own key. A cluster does
+ * not tell its limits, so a refusal is what makes the batches smaller.
+ */
+final class RevertWriter {
+
+  /** No setting lets a member take a larger request. */
+  private static final long MAX_REQUEST_BYTES = 64 << 20;
+
+  /** Within the default limits of a transaction. */
+  private static final int BATCH_KEYS = 128;
+
+  private static final long BATCH_BYTES = 1 << 20;
+
+  private final BlockingClient store;
+  private final Consumer<Difference> onWritten;
+  private final Consumer<Difference> onConflict;
+
+  RevertWriter(
+      BlockingClient store, Consumer<Difference> onWritten, Consumer<Difference> onConflict) {
+    this.store = store;
+    this.onWritten = onWritten;
+    this.onConflict = onConflict;
+  }
+
+  /**
+   * Writes the changes.
+   *
+   * @throws MooringException when a call fails; what has been reported as written stays so
+   */
+  void write(List<Difference> changes) {
+    if (changes.isEmpty()) {
+      return;
+    }
+    if (changes.stream().mapToLong(RevertWriter::bytes).sum() <= MAX_REQUEST_BYTES) {
+      try {
+        commit(changes);
+        return;
+      } catch (MooringException e) {
+        requireTooLarge(e, changes);
+      }
+    }
+    int from = 0;
+    while (from < changes.size()) {
+      int to = endOfBatch(changes, from);
+      writeBatch(changes.subList(from, to));
+      from = to;
+    }
+  }
+
+  private static int endOfBatch(List<Difference> changes, int from) {
+    long bytes = bytes(changes.get(from));
+    int to = from + 1;
+    while (to < changes.size() && to - from < BATCH_KEYS) {
+      bytes += bytes(changes.get(to));
+      if (bytes > BATCH_BYTES) {
+        break;
+      }
+      to++;
+    }
+    return to;
+  }
+
+  private void writeBatch(List<Difference> batch) {
+    List<Difference> rest = batch;
+    try {
+      while (!rest.isEmpty()) {
+        rest = commit(rest);
+      }
+    } catch (MooringException e) {
+      requireTooLarge(e, rest);
+      writeBatch(rest.subList(0, rest.size() / 2));
+      writeBatch(rest.subList(rest.size() / 2, rest.size()));
+    }
+  }
+
+  /** Rethrows a failure, unless smaller transactions may succeed. */
+  private static void requireTooLarge(MooringException failure, List<Difference> changes) {
+    if (failure.reason() != MooringException.Reason.INVALID_REQUEST || changes.size() == 1) {
+      throw failure;
+    }
+  }
+
+  /**
+   * Sends one transaction, and reports its writes or its conflicts.
+   *
+   * @return the changes that the conflicts of others have held back
+   */
+  private List<Difference> commit(List<Difference> changes) {
+    List<Get> reads =
+        changes.stream().map(it -> Get.of(KeyRange.key(it.key())).keysOnly()).toList();
+    TxnResult result =
+        store.execute(
+            Txn.when(changes.stream().map(RevertWriter::unchanged).toArray(Compare[]::new))
+                .then(changes.stream().map(RevertWriter::operation).toArray(Op<?>[]::new))
+                .otherwise(reads.toArray(Op<?>[]::new)));
+    if (result.succeeded()) {
+      changes.forEach(onWritten);
+      return List.of();
+    }
+    List<Difference> heldBack = new ArrayList<>();
+    for (int i = 0; i < changes.size(); i++) {
+      List<KeyValue> found = result.result(reads.get(i)).keyValues();
+      long modRevision = found.isEmpty() ? 0 : found.get(0).modRevision();
+      if (modRevision == changes.get(i).modRevision()) {
+        heldBack.add(changes.get(i));
+      } else {
+        onConflict.accept(changes.get(i));
+      }
+    }
+    return heldBack;
+  }
+
+  private static Compare unchanged(Difference change) {
+    return Compare.modRevision(KeyRange.key(change.key())).isEqualTo(change.modRevision());
+  }
+
+  private static Op<?> operation(Difference change) {
+    Bytes value = change.earlier();
+    return value == null ? Delete.of(KeyRange.key(change.key())) : Put.of(change.key(), value);
+  }
+
+  /** The key stands in the comparison, in the write, and in the read for a conflict. */
+  private static long bytes(Difference change) {
+    Bytes value = change.earlier();
+    return 3L * change.key().size() + (value == null ? 0 : value.size());
+  }
+}
