@@ -124,6 +124,32 @@
                   </mapper>
                 </data>
                 <data>
+                  <src>${project.basedir}/deb/mooring-backup.service</src>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/lib/systemd/system</prefix>
+                  </mapper>
+                </data>
+                <data>
+                  <src>${project.basedir}/deb/mooring-backup.timer</src>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/lib/systemd/system</prefix>
+                  </mapper>
+                </data>
+                <data>
+                  <src>${project.basedir}/deb/backup-default</src>
+                  <dst>/etc/default/mooring-backup</dst>
+                  <type>file</type>
+                  <mapper>
+                    <type>perm</type>
+                    <!-- It may hold a password, and systemd reads it as root. -->
+                    <filemode>600</filemode>
+                  </mapper>
+                </data>
+                <data>
                   <src>${project.basedir}/deb/mooring.yml</src>
                   <type>file</type>
                   <mapper>

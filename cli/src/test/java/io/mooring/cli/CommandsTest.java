@@ -82,6 +82,10 @@ class CommandsTest {
           lease revoke xyz              | 1 | hexadecimal
           status --certs-dir nowhere    | 1 | has no readable client-ca.crt
           cert member a=b.*.c           | 1 | must be a host name
+          revert a                      | 2 | needs one of --to-revision and --from
+          revert  --prefix --from b     | 1 | the prefix is empty
+          revert a --to-revision 0      | 1 | must be a number from 1
+          snapshot save . --keep 0      | 1 | must be a number from 1
           completion fish               | 1 | must be bash or zsh
           """)
   void aUsageErrorNamesItsCause(String line, int exitCode, String message) {

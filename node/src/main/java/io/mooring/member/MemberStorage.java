@@ -24,6 +24,7 @@ import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.EtcdDirectory;
 import io.mooring.member.bootstrap.PeerUrls;
+import io.mooring.member.bootstrap.RestoreCheck;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.Engines;
@@ -140,6 +141,7 @@ public final class MemberStorage {
                   host.resources().heapBytes()));
       log = openLog(directory, logFiles, logConfig, engine, files);
       Recovery.check(log, engine.state());
+      RestoreCheck.check(config, log, engine);
       found(config, bootstrap, directory, log);
       if (owner != null && engine.state().appliedIndex() == 0 && log.commitIndex() == 0) {
         bootstrap =

@@ -96,6 +96,10 @@ public final class StoreMetrics {
         "Backups that clients took.",
         Registrar.SECONDS,
         scans.snapshotNs());
+    metrics.gauge(
+        "mooring_backup_last_timestamp_seconds",
+        "When this member last sent a whole, up-to-date backup; 0 for none since its start.",
+        scans::lastBackupUnixSeconds);
   }
 
   private void disks(LogMeter log, Histogram engineWritesNs) {

@@ -49,7 +49,7 @@ public final class MemberCommand {
         case BAD_MEMBER_URLS -> "a peer URL must be http://HOST:PORT or https://HOST:PORT";
         case PEER_URL_EXISTS -> "another member has this peer URL; mooring member list shows which";
         case TOO_MANY_LEARNERS ->
-            "the cluster has as many learners as --max-learners allows; first promote or remove one";
+            "--max-learners allows no more learners; first promote or remove one";
         case NOT_LEARNER -> "the member votes already";
         case LEARNER_NOT_READY ->
             "the learner has not caught up with the leader; start it, or try again in a moment";

@@ -15,6 +15,8 @@ import picocli.CommandLine.Option;
             + " as ETCDCTL_ENDPOINTS and ETCDCTL_PASSWORD.")
 public final class ConnectionOptions extends TlsOptions {
 
+  private static final Duration JOB_TIMEOUT = Duration.ofSeconds(30);
+
   @Option(
       names = "--endpoints",
       order = 100,
@@ -49,6 +51,13 @@ public final class ConnectionOptions extends TlsOptions {
     return new RemoteCluster(completeValues(invocation), timeout);
   }
 
+  /** Returns one of the cluster's endpoints alone, for calls that must reach the same member. */
+  public RemoteCluster openAt(Invocation invocation, String endpoint) {
+    Map<String, String> values = completeValues(invocation);
+    values.put("endpoints", endpoint);
+    return new RemoteCluster(values, JOB_TIMEOUT);
+  }
+
   private Map<String, String> completeValues(Invocation invocation) {
     invocation.host().silenceLog();
     Map<String, String> values = values(invocation.environment());
@@ -74,7 +83,7 @@ public final class ConnectionOptions extends TlsOptions {
 
   /** Returns the cluster with a timeout that suits a job, which a busy cluster should not fail. */
   public RemoteCluster open(Invocation invocation) {
-    return open(invocation, Duration.ofSeconds(30));
+    return open(invocation, JOB_TIMEOUT);
   }
 
   @Override

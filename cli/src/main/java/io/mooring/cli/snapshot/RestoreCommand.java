@@ -4,6 +4,7 @@ import io.mooring.backup.BackupFile;
 import io.mooring.backup.DatabaseLoader.Revisions;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.process.Program;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Makes a new data directory out of a snapshot.",
       "",
-      "Each member of a new cluster restores the same file, with its own name."
+      "Each member of a new cluster restores the same file, with its own settings."
     })
 final class RestoreCommand implements Command {
 
@@ -40,6 +41,12 @@ final class RestoreCommand implements Command {
 
   @Parameters(paramLabel = "FILE", description = "a snapshot of Mooring or etcd")
   private Path file = Path.of("");
+
+  @Option(
+      names = "--config-file",
+      paramLabel = "FILE",
+      description = "the member's settings; with it, MOORING_ variables count too, as at a start")
+  private @Nullable String configFile;
 
   @Option(
       names = "--data-dir",
@@ -117,14 +124,14 @@ final class RestoreCommand implements Command {
           "mooring: initial-memory-map-size is accepted and has no effect:"
               + " not applicable to Mooring");
     }
-    NodeConfig config = member();
+    NodeConfig config = member(invocation.environment());
     long startedNs = System.nanoTime();
     byte[] digest = digest(file, !skipHashCheck);
     Restored restored = new BackupRestore(config, revisions, progress(err)).run(file, digest);
     out.printf(
         """
         restored %s: %d keys at revision %d in %.1f s
-        member %x of cluster %x; start it with --data-dir %s --name %s
+        member %x of cluster %x; start it with %s
         """,
         restored.directory(),
         restored.loaded().state().keyCount(),
@@ -132,8 +139,11 @@ final class RestoreCommand implements Command {
         (System.nanoTime() - startedNs) / 1e9,
         restored.identity().memberId(),
         restored.identity().clusterId(),
-        config.dataDir(),
-        config.name());
+        startFlags(config));
+    if (configFile == null && config.cluster().members().size() == 1) {
+      err.println(
+          "note: this is a cluster of one; for more, give --config-file or --initial-cluster");
+    }
     if (token == null) {
       err.println("note: a second cluster from this file needs another --initial-cluster-token");
     }
@@ -143,6 +153,13 @@ final class RestoreCommand implements Command {
               + " between etcd and Mooring even though all keys are the same");
     }
     return 0;
+  }
+
+  private String startFlags(NodeConfig config) {
+    return configFile != null && dataDir == null && name == null
+        ? "--config-file " + Hints.quote(configFile)
+        : "--data-dir %s --name %s"
+            .formatted(Hints.quote(config.dataDir().toString()), Hints.quote(config.name()));
   }
 
   private Revisions revisions() {
@@ -158,19 +175,27 @@ final class RestoreCommand implements Command {
   }
 
   /** Reads the flags that the new member has in common with the server. */
-  private NodeConfig member() {
+  private NodeConfig member(Map<String, String> environment) {
     Map<String, String> flags = new HashMap<>();
     BiConsumer<String, @Nullable String> set =
         (flag, value) -> flags.compute(flag, (same, old) -> value);
+    set.accept("config-file", configFile);
     set.accept("data-dir", dataDir);
     set.accept("wal-dir", walDir);
     set.accept("storage-engine", engine);
-    set.accept("engine-option", String.join("\n", engineOptions));
+    set.accept("engine-option", engineOptions.isEmpty() ? null : String.join("\n", engineOptions));
     set.accept("name", name);
     set.accept("initial-cluster", cluster);
     set.accept("initial-cluster-token", token);
     set.accept("initial-advertise-peer-urls", peerUrls);
-    return NodeConfig.read(Settings.resolve(flags, Map.of()), Program.engineNames());
+    Settings settings = Settings.resolve(flags, configFile == null ? Map.of() : environment);
+    NodeConfig config = NodeConfig.read(settings, Program.engineNames());
+    if (config.cluster().srv() != null || config.cluster().discovery() != null) {
+      throw UsageException.invalid(
+          "snapshot restore: a restore discovers no members; name them with --initial-cluster, and"
+              + " set --name, --data-dir and --initial-advertise-peer-urls in place of the file");
+    }
+    return config;
   }
 
   private static byte[] digest(Path file, boolean checked) {

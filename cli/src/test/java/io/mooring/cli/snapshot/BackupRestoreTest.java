@@ -116,6 +116,53 @@ class BackupRestoreTest {
     }
   }
 
+  @Test
+  void aConfigFileGivesTheSameMemberAsItsFlags() throws IOException {
+    String cluster = "a=http://127.0.0.1:1,b=http://127.0.0.1:2";
+    Path data = directory.resolve("data");
+    Path file =
+        Files.writeString(
+            directory.resolve("mooring.yml"),
+            """
+            name: b
+            data-dir: %s
+            initial-advertise-peer-urls: http://127.0.0.1:2
+            initial-cluster: %s
+            certs-dir: only-on-the-member
+            """
+                .formatted(data, cluster));
+    String byFlags =
+        restore(
+            "memory",
+            "--data-dir=" + directory.resolve("other"),
+            "--name=b",
+            "--initial-cluster=" + cluster,
+            "--initial-advertise-peer-urls=http://127.0.0.1:2");
+    String ids = byFlags.substring(byFlags.indexOf("\nmember "), byFlags.indexOf("; start it"));
+
+    assertThat(restore("memory", "--config-file=" + file))
+        .contains(ids + "; start it with --config-file")
+        .doesNotContain("cluster of one");
+    assertThat(data.resolve("member")).isDirectory();
+  }
+
+  @Test
+  void aMemberThatWasRestoredAloneDoesNotStartWithTheSettingsOfACluster() {
+    Path data = directory.resolve("data");
+    String cluster = "--initial-cluster=default=http://127.0.0.1:1,b=http://127.0.0.1:2";
+    assertThat(restore("memory", "--data-dir=" + data)).contains("cluster of one");
+    for (int again = 0; again < 2; again++) {
+      assertThatThrownBy(() -> TestNode.start(data, "memory", cluster).close())
+          .hasMessageContainingAll("cluster of one", "--config-file", "--force-new-cluster");
+    }
+
+    TestNode.start(data, "memory", cluster, "--force-new-cluster").close();
+    try (TestNode node = TestNode.start(data, "memory", cluster);
+        RawClient client = new RawClient(node.clientPort())) {
+      assertThat(range(client, 0).value().getCount()).isEqualTo(KEYS - 1);
+    }
+  }
+
   /** The corruption check compares this hash between members. */
   @Test
   void membersOfARestoredClusterAreEqual() throws IOException {

@@ -38,7 +38,9 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.leader.LeaderRouter;
 import io.vertx.core.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -50,6 +52,9 @@ public final class MaintenanceService {
   /** What etcd accepts as a version: {@code 3.6}, {@code 3.6.1} or {@code 3.6.1-rc.1}. */
   private static final Pattern VERSION = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
 
+  /** How long a snapshot waits for the leader's confirmation, before it is made without. */
+  private static final long SNAPSHOT_CONFIRMATION_NS = TimeUnit.SECONDS.toNanos(3);
+
   private final Consensus consensus;
   private final AccessControl access;
   private final Proposer proposer;
@@ -57,6 +62,7 @@ public final class MaintenanceService {
   private final StoreCapacity capacity;
   private final Leadership leadership;
   private final StoreScans scans;
+  private final LongSupplier unixSeconds;
 
   /** Creates the service of a loop; only the scans of the whole store are shared by all loops. */
   public MaintenanceService(
@@ -66,7 +72,8 @@ public final class MaintenanceService {
       MemberInfo member,
       StoreCapacity capacity,
       Leadership leadership,
-      StoreScans scans) {
+      StoreScans scans,
+      LongSupplier unixSeconds) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
@@ -74,6 +81,7 @@ public final class MaintenanceService {
     this.capacity = capacity;
     this.leadership = leadership;
     this.scans = scans;
+    this.unixSeconds = unixSeconds;
   }
 
   /** Serves Maintenance.Status from this member's own state. */
@@ -161,26 +169,56 @@ public final class MaintenanceService {
   }
 
   /**
-   * Serves Maintenance.Snapshot from this member's own state, with a file that etcd can open. As in
-   * etcd the messages have no header.
+   * Serves Maintenance.Snapshot, with a file that etcd can open. As in etcd the messages have no
+   * header. Unlike etcd's, the file has every write that was acknowledged before the call, if a
+   * leader confirms that in time. Otherwise it has this member's own state, since a cluster without
+   * a majority needs its backup most.
    */
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
+    long beganUnixSeconds = unixSeconds.getAsLong();
     access
         .local(context, () -> Access.need(Access.Need.ROOT))
-        .compose(
-            view ->
-                scans.database(context.loop(), view, member.clusterVersion(), replies::isClosed))
+        .compose(permitted -> catchUp(context))
+        .onFailure(replies::fail)
+        .onSuccess(
+            upToDate ->
+                sendSnapshot(
+                    context,
+                    replies,
+                    () -> {
+                      if (upToDate) {
+                        scans.meter().recordBackup(beganUnixSeconds);
+                      }
+                    }));
+  }
+
+  /** Returns whether this member now has every acknowledged write. Never fails. */
+  private Future<Boolean> catchUp(CallContext context) {
+    if (consensus.status().leaderId() == 0) {
+      return Future.succeededFuture(false);
+    }
+    long nowNs = context.loop().nowNs();
+    long waitNs = SNAPSHOT_CONFIRMATION_NS;
+    if (context.deadlineNs() != CallContext.NO_DEADLINE) {
+      waitNs = Math.min(waitNs, (context.deadlineNs() - nowNs) / 4); // most is for the download
+    }
+    return consensus.linearizable(context.loop(), nowNs + waitNs).map(true).otherwise(false);
+  }
+
+  private void sendSnapshot(CallContext context, ReplyStream replies, Runnable onSent) {
+    scans
+        .database(context.loop(), consensus.view(), member.clusterVersion(), replies::isClosed)
         .onFailure(replies::fail)
         .onSuccess(
             database -> {
               replies.onClose(database::close);
               database.onTooSlow(() -> replies.fail(OutgoingDatabase.TOO_SLOW));
-              sendNext(database, replies);
+              sendNext(database, replies, onSent);
             });
   }
 
   /** Reads and sends one message after another, and pauses while the client does not keep up. */
-  private void sendNext(OutgoingDatabase database, ReplyStream replies) {
+  private void sendNext(OutgoingDatabase database, ReplyStream replies, Runnable onSent) {
     if (replies.isClosed()) {
       return;
     }
@@ -188,7 +226,7 @@ public final class MaintenanceService {
       replies.onDrain(
           () -> {
             replies.onDrain(() -> {});
-            sendNext(database, replies);
+            sendNext(database, replies, onSent);
           });
       return;
     }
@@ -199,9 +237,10 @@ public final class MaintenanceService {
             message -> {
               replies.send(message.reply());
               if (message.last()) {
+                onSent.run();
                 replies.end();
               } else {
-                sendNext(database, replies);
+                sendNext(database, replies, onSent);
               }
             });
   }

@@ -91,7 +91,7 @@ public final class ServiceFactory {
   /**
    * What only the services Maintenance, Cluster and Auth need.
    *
-   * @param unixSeconds the time from which the id of a new member follows
+   * @param unixSeconds the wall clock, for the id of a new member and the time of a backup
    */
   public record Administration(
       StoreCapacity capacity,
@@ -233,7 +233,8 @@ public final class ServiceFactory {
         member,
         administration.capacity(),
         administration.leadership(),
-        administration.scans());
+        administration.scans(),
+        administration.unixSeconds());
   }
 
   /** Creates the way of a loop to the leader's leases. */

@@ -11,6 +11,18 @@ public final class ScanMeter {
   private final Histogram databaseHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
   private final Histogram snapshotNs = Histogram.doubling(FIRST_BOUND_NS, 17);
 
+  private volatile long lastBackupUnixSeconds;
+
+  /** Records that a client has been sent a whole snapshot, which was up to date at this time. */
+  public void recordBackup(long unixSeconds) {
+    lastBackupUnixSeconds = unixSeconds;
+  }
+
+  /** The time of the last backup that was up to date; 0 if there has been none since the start. */
+  public long lastBackupUnixSeconds() {
+    return lastBackupUnixSeconds;
+  }
+
   /** Computations of HashKV. */
   public Histogram keyHashNs() {
     return keyHashNs;

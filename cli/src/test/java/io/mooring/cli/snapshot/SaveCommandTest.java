@@ -1,0 +1,114 @@
+package io.mooring.cli.snapshot;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.cli.Terminal;
+import io.mooring.testing.TestCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code mooring snapshot save} into a directory, from real members. */
+class SaveCommandTest {
+
+  private final Terminal terminal = new Terminal();
+  private TestCluster cluster;
+  private Path backups;
+
+  @BeforeEach
+  void prepare(@TempDir Path directory) throws IOException {
+    cluster = new TestCluster(directory);
+    backups = Files.createDirectory(directory.resolve("backups"));
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private String save(int hour, int keep) {
+    terminal.environment(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + cluster.clientPort("a")));
+    terminal.at(Instant.parse("2030-01-01T%02d:00:00Z".formatted(hour)));
+    return terminal.output("snapshot save --keep " + keep, backups.toString());
+  }
+
+  private List<String> names() throws IOException {
+    try (Stream<Path> files = Files.list(backups)) {
+      return files.map(file -> file.getFileName().toString()).toList();
+    }
+  }
+
+  private double lastBackupMetric() throws IOException {
+    String name = "mooring_backup_last_timestamp_seconds ";
+    URI page = URI.create("http://127.0.0.1:" + cluster.clientPort("a") + "/metrics");
+    try (InputStream in = page.toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(name))
+          .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+          .findAny()
+          .orElseThrow();
+    }
+  }
+
+  @Test
+  void onlyOlderBackupsOfTheSameHistoryAreDeleted() throws IOException {
+    cluster.start("a");
+    cluster.put("a", "k");
+    String own = "mooring-%x-".formatted(cluster.status("a").getHeader().getClusterId());
+    String predecessor = own + "20200101T000000Z-r900.db";
+    String otherCluster = "mooring-abc-20200101T000000Z-r1.db";
+    String copy = own + "20200101T000000Z-r1.db.copy";
+    for (String name : List.of(predecessor, otherCluster, copy)) {
+      Files.createFile(backups.resolve(name));
+    }
+    assertThat(lastBackupMetric()).isZero();
+    long began = Instant.now().getEpochSecond();
+
+    save(5, 2);
+    save(6, 2);
+    assertThat(save(1, 2)).as("the clock has jumped back").contains("deleted ", "T050000Z");
+
+    assertThat(names())
+        .containsExactlyInAnyOrder(
+            predecessor,
+            otherCluster,
+            copy,
+            own + "20300101T060000Z-r2.db",
+            own + "20300101T010000Z-r2.db");
+    assertThat(terminal.err()).contains("higher revision").doesNotContain("may be old");
+    assertThat(lastBackupMetric()).isGreaterThanOrEqualTo(began);
+    assertThatThrownBy(() -> terminal.run("snapshot save --keep 2", backups + "/absent"))
+        .hasMessageContaining("needs a directory");
+  }
+
+  @Test
+  @Tag("long")
+  void withoutALeaderABackupIsMadeButDisplacesNone() throws IOException {
+    cluster.found("a", "b");
+    save(1, 1);
+    double metric = lastBackupMetric();
+    cluster.stop("b");
+    TestCluster.until(() -> cluster.status("a").getLeader() == 0);
+    TestCluster.until(() -> Instant.now().getEpochSecond() > metric);
+
+    save(2, 1);
+
+    assertThat(terminal.err()).contains("may be old");
+    assertThat(names()).hasSize(2);
+    assertThat(lastBackupMetric()).isEqualTo(metric);
+  }
+}

@@ -1,0 +1,48 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.backup.DatabaseLoader;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.log.SegmentLog;
+import io.mooring.machine.cluster.MemberTable;
+
+/**
+ * Guards the first start after a restore. A restore that is not told the other members makes a
+ * cluster of one, and a start ignores {@code initial-cluster} once there is data. Three machines
+ * that are restored in this way would be three clusters, each of which takes writes.
+ */
+public final class RestoreCheck {
+
+  private RestoreCheck() {}
+
+  /**
+   * Refuses a member that was restored alone and has not run since, if its settings name others.
+   *
+   * @throws StartException says how to go on
+   */
+  public static void check(NodeConfig config, SegmentLog log, MvccEngine engine) {
+    NodeConfig.Cluster cluster = config.cluster();
+    boolean namesOthers =
+        cluster.members().size() > 1 || cluster.srv() != null || cluster.discovery() != null;
+    // A restore leaves an empty log after its state, and a cluster of one appends when it starts.
+    boolean justRestored =
+        log.previous().index() == DatabaseLoader.APPLIED
+            && log.last().index() == DatabaseLoader.APPLIED;
+    if (!namesOthers || !justRestored || config.rules().forceNewCluster()) {
+      return;
+    }
+    try (Snapshot snapshot = engine.snapshot()) {
+      if (MemberTable.restore(snapshot).list().size() == 1) {
+        throw new StartException(
+            ("data-dir: %s was restored as a cluster of one, but the settings name other members."
+                    + " Move its folder member away, and restore again with this member's settings:"
+                    + " mooring snapshot restore BACKUP --config-file FILE, or with --name,"
+                    + " --initial-cluster and --initial-advertise-peer-urls. To run it alone and"
+                    + " add the others as empty members, start it once with --force-new-cluster")
+                .formatted(config.dataDir()));
+      }
+    }
+  }
+}
