@@ -207,3 +207,19 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: the {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           description: 'Replace the file; the member takes it up without a restart.'
+
+  - name: mooring-dangers
+    rules:
+      - alert: MooringDanger
+        expr: mooring_danger{job=~".*(mooring|etcd).*", danger!="probes-held"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $labels.instance }} reports the danger {{ $labels.danger }}'
+          description: 'The overview of the console, and the line "danger {{ $labels.danger }}" in the log of the member, say what to do.'
+      - alert: MooringProbesHeld
+        expr: mooring_health_checks_held{job=~".*(mooring|etcd).*"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $value }} probed instances are silent, and the expiry guard keeps them up'
+          description: 'They go down after five minutes. Check the network and the name service of the members; the log names the services.'

@@ -8,6 +8,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
+import io.mooring.base.Dangers;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
@@ -61,6 +62,7 @@ public final class MemberCore {
   private final DiskSpace disk;
   private final MemberNames names;
   private final Registrar metrics = new Registrar();
+  private final Dangers dangers = new Dangers();
   private final RaftVerticle raft;
   private final ApplyDriver apply;
   private Runnable undeployRaft = () -> {};
@@ -105,6 +107,7 @@ public final class MemberCore {
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
     ServerMetrics.register(metrics, info, loops.acceptor());
+    ServerMetrics.registerDangers(metrics, dangers);
     ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
     StoreMetrics.register(
         metrics,
@@ -224,7 +227,7 @@ public final class MemberCore {
    * @throws RuntimeException when that is not possible; {@link #close} is still needed
    */
   void start() {
-    tls.start(config, fatal);
+    tls.start(config, dangers, fatal);
     undeployRaft = loops.deploy(raft, "Raft");
     apply.start();
     FirstElection.hasten(this);
@@ -374,6 +377,11 @@ public final class MemberCore {
   /** The limits of a request, and the quota that it must fit into. */
   ServiceLimits limits() {
     return new ServiceLimits(config.limits().maxRequestBytes(), config.limits().maxTxnOps());
+  }
+
+  /** Takes the dangers of every part of the member. */
+  Dangers dangers() {
+    return dangers;
   }
 
   /** Takes the metrics of every part of the member. */

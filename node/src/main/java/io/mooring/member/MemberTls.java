@@ -1,8 +1,10 @@
 package io.mooring.member;
 
+import io.mooring.base.Dangers;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.config.ConfigException;
+import io.mooring.config.DialectSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.TlsSettings;
 import io.mooring.eventloop.FatalHandler;
@@ -12,6 +14,7 @@ import io.mooring.net.tls.TlsException;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,11 +50,12 @@ public record MemberTls(Tls clients, Tls peers) {
    *
    * @throws StartException if a self-signed certificate cannot be saved
    */
-  void start(NodeConfig config, FatalHandler fatal) {
+  void start(NodeConfig config, Dangers dangers, FatalHandler fatal) {
     TlsSettings settings = config.tls();
     warnOfPlain("listen-client-urls", config.urls().listenClient(), settings.clients());
     warnOfPlain("listen-client-http-urls", config.urls().listenHttp(), settings.clients());
     warnOfPlain("listen-peer-urls", config.urls().listenPeer(), settings.peers());
+    checkDialects(config, dangers);
     try {
       clients.start(fatal);
       peers.start(fatal);
@@ -65,6 +69,28 @@ public record MemberTls(Tls clients, Tls peers) {
       if (tls.hasCertificate() && !MemberUrl.isSecure(url)) {
         LOG.warn("{}: {} has no TLS: the settings for certificates do not apply to it", flag, url);
       }
+    }
+  }
+
+  /** The guides for moving give a dialect a plain address, whatever protects the client URLs. */
+  private static void checkDialects(NodeConfig config, Dangers dangers) {
+    Dangers.Danger danger =
+        dangers.declare("plain-listener", "A listener without TLS bypasses client certificates");
+    TlsConfig clients = config.tls().clients();
+    List<String> plain = new ArrayList<>();
+    for (DialectSettings dialect : config.dialects()) {
+      if (clients.trust().authorities() == null) {
+        warnOfPlain(dialect.flag(), List.of(dialect.listen()), clients);
+      } else if (!MemberUrl.isSecure(dialect.listen())) {
+        plain.add("--" + dialect.flag());
+      }
+    }
+    if (!plain.isEmpty()) {
+      danger.raise(
+          "Clients need a certificate, but not at "
+              + String.join(" and ", plain)
+              + ". Unless users are on, anyone who reaches that port can read and change the"
+              + " registry. Give the listener an address with https://.");
     }
   }
 

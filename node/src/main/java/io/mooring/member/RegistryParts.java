@@ -30,6 +30,8 @@ import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.api.Controls;
 import io.mooring.registry.api.Registrations;
 import io.mooring.registry.leader.Duties;
+import io.mooring.registry.leader.MemberSurvey;
+import io.mooring.registry.leader.RegistrySettings;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
@@ -83,13 +85,23 @@ final class RegistryParts {
     this.budget = MemoryBudget.ofHeap(core.resources());
     this.duties = new Duties(core.info().memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();
-    RegistryVerticle.Cluster cluster =
-        new RegistryVerticle.Cluster(
+    MemberSurvey.Cluster cluster =
+        new MemberSurvey.Cluster(
             core.info().memberId(), core.raft(), core.raft().links(), duties, inquiries);
     this.verticle =
         new RegistryVerticle(
-            new RegistryVerticle.Parts(cluster, catalogue, policy, this::registrar, meter));
-    CatalogueMetrics.register(core.metrics(), catalogue, streams::get);
+            new RegistryVerticle.Parts(
+                cluster,
+                catalogue,
+                policy,
+                this::registrar,
+                meter,
+                RegistrySettings.of(core.config()),
+                core.config().limits().guardedPrefixes(),
+                core.dangers()));
+    CatalogueMetrics.register(
+        core.metrics(), catalogue, streams::get, () -> core.apply().view().auth().enabled());
+    CatalogueMetrics.registerMemory(core.metrics(), budget);
     CatalogueMetrics.registerChecks(core.metrics(), meter);
     for (DialectSettings settings : core.config().dialects()) {
       Dialect dialect = Dialect.named(settings.name());
@@ -180,8 +192,7 @@ final class RegistryParts {
     apis.forEach(
         (name, factory) -> {
           DialectLoop.Shared shared =
-              new DialectLoop.Shared(
-                  catalogue, readers, dialectResolver, () -> duties.termOf(name));
+              new DialectLoop.Shared(name, catalogue, readers, dialectResolver, duties);
           DialectLoop ofDialect = new DialectLoop(loop, firstLoop, shared);
           WebApi api = factory.create(access(name, loop, hub, own, readers), ofDialect);
           servers.put(name, new DialectServer(name, ofDialect, api, pipeline(loop, own), requests));

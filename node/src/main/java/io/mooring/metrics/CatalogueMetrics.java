@@ -6,9 +6,11 @@ import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Selection;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.health.CheckMeter;
+import io.mooring.registry.web.MemoryBudget;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /** The catalogue of services. No series has a service's name, of which there may be very many. */
@@ -16,14 +18,19 @@ public final class CatalogueMetrics {
 
   private static final String PREFIX = "mooring_catalogue_";
 
+  /** Stands for all namespaces but the default one, while users are on. No name is like it. */
+  private static final String OTHER_NAMESPACES = "*";
+
   private CatalogueMetrics() {}
 
   /**
    * Registers the metrics.
    *
    * @param streams the open streams of changes
+   * @param usersEnabled whether the names of namespaces need a login, which metrics do not have
    */
-  public static void register(Registrar metrics, Catalogue catalogue, IntSupplier streams) {
+  public static void register(
+      Registrar metrics, Catalogue catalogue, IntSupplier streams, BooleanSupplier usersEnabled) {
     metrics.gauge(
         PREFIX + "services",
         "Services in the catalogue.",
@@ -58,21 +65,39 @@ public final class CatalogueMetrics {
         PREFIX + "problems",
         "Services that are unavailable, degraded, or have vanished in the last 15 minutes.",
         new String[] {"registry_namespace", "problem"},
-        series -> showProblems(catalogue, series));
+        series -> showProblems(catalogue, usersEnabled.getAsBoolean(), series));
   }
 
   /** Only the default namespace has series without a problem, since namespaces come and go. */
-  private static void showProblems(Catalogue catalogue, Registrar.Series series) {
+  private static void showProblems(
+      Catalogue catalogue, boolean hideNames, Registrar.Series series) {
     Map<List<String>, Integer> counts = new HashMap<>();
     for (Problem.Kind kind : Problem.Kind.values()) {
       counts.put(List.of(Namespace.DEFAULT.name(), kind.text()), 0);
     }
     for (Problem problem :
         Problem.allOf(catalogue.view(), Selection.of(keys -> true), catalogue.unixMs())) {
-      counts.merge(
-          List.of(problem.service().namespace().name(), problem.kind().text()), 1, Integer::sum);
+      Namespace namespace = problem.service().namespace();
+      String label = hideNames && !namespace.isDefault() ? OTHER_NAMESPACES : namespace.name();
+      counts.merge(List.of(label, problem.kind().text()), 1, Integer::sum);
     }
     counts.forEach((labels, count) -> series.show(count, labels.toArray(String[]::new)));
+  }
+
+  /** Registers the metrics of the memory that the APIs over HTTP share. */
+  public static void registerMemory(Registrar metrics, MemoryBudget budget) {
+    metrics.gauges(
+        "mooring_http_memory_bytes",
+        "Heap that the catalogue, the console and the dialects hold for requests, or as cache.",
+        new String[] {"use"},
+        series -> {
+          series.show(budget.requestBytes(), "requests");
+          series.show(budget.cache().bytes(), "cache");
+        });
+    metrics.counter(
+        "mooring_http_memory_refusals_total",
+        "Requests of the catalogue, the console and the dialects that did not fit that heap.",
+        budget::refusals);
   }
 
   /** Registers the metrics of health checks. */
@@ -90,6 +115,10 @@ public final class CatalogueMetrics {
         "mooring_health_probes_overruled_total",
         "Probes that have failed on the leader, and passed on a second member.",
         meter::overruled);
+    metrics.gauge(
+        "mooring_health_checks_held",
+        "Silent checks whose change to critical the expiry guard holds.",
+        meter::held);
     metrics.gauge(
         "mooring_health_probe_delay_seconds",
         "How long the oldest probe that is due has waited.",

@@ -1,5 +1,6 @@
 package io.mooring.metrics;
 
+import io.mooring.base.Dangers;
 import io.mooring.base.MemberInfo;
 import io.mooring.net.http.ConnectionAcceptor;
 import java.time.Instant;
@@ -26,6 +27,15 @@ public final class ServerMetrics {
   private record Gate(String name, String stage, boolean enabled) {}
 
   private ServerMetrics() {}
+
+  /** Registers the metric of all dangers, also of those that are declared later. */
+  public static void registerDangers(Registrar metrics, Dangers dangers) {
+    metrics.gauges(
+        "mooring_danger",
+        "1 while the member reports this danger; its log and the console say what to do.",
+        new String[] {"danger"},
+        series -> dangers.all().forEach(it -> series.show(it.advice() == null ? 0 : 1, it.id())));
+  }
 
   /** Registers the metrics of a member. */
   public static void register(Registrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {

@@ -2,6 +2,7 @@ package io.mooring.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.testing.Covers;
 import io.mooring.catalogue.Probe;
 import io.mooring.config.Network;
 import io.mooring.eventloop.VertxLoop;
@@ -15,10 +16,12 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -30,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ProberTest {
 
   private static final String SECRET = "secret-text";
+  private static final Duration STALL = Duration.ofMillis(1_200);
   private static final List<String> SEEN = new CopyOnWriteArrayList<>();
 
   private static Vertx vertx;
@@ -38,6 +42,7 @@ class ProberTest {
   private static int port;
   private static int otherPort;
   private static int junkPort;
+  private static int processingPort;
 
   @BeforeAll
   static void start() {
@@ -53,13 +58,20 @@ class ProberTest {
                 HostResolver.SYSTEM));
     port = listen();
     otherPort = listen();
-    junkPort =
-        vertx
-            .createNetServer()
-            .connectHandler(socket -> socket.write(SECRET + " x y\r\n\r\n"))
-            .listen(0, "127.0.0.1")
-            .await()
-            .actualPort();
+    junkPort = answerAlways(SECRET + " x y\r\n\r\n");
+    processingPort =
+        answerAlways(
+            "HTTP/1.1 102 Processing\r\n\r\n".repeat(2)
+                + "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+  }
+
+  private static int answerAlways(String response) {
+    return vertx
+        .createNetServer()
+        .connectHandler(socket -> socket.handler(request -> socket.write(response)))
+        .listen(0, "127.0.0.1")
+        .await()
+        .actualPort();
   }
 
   private static int listen() {
@@ -81,6 +93,13 @@ class ProberTest {
     HttpServerResponse response = request.response();
     switch (request.path()) {
       case "/hang" -> {}
+      case "/large-headers" -> response.putHeader("Set-Cookie", "c".repeat(40_000)).end();
+      case "/unescaped" ->
+          response.setStatusCode(302).putHeader("Location", "/200?a=b|c d&e=[100%]#x y").end();
+      case "/after-stall" -> {
+        loop.execute(() -> LockSupport.parkNanos(STALL.toNanos()));
+        response.setStatusCode(302).putHeader("Location", "/200").end();
+      }
       case "/endless" -> response.setChunked(true).write(SECRET.repeat(10_000));
       case "/loop" -> response.setStatusCode(302).putHeader("Location", "loop").end();
       case "/to" ->
@@ -110,6 +129,7 @@ class ProberTest {
     String target =
         url.replace("HERE", "127.0.0.1:" + port)
             .replace("OTHER", "127.0.0.1:" + otherPort)
+            .replace("PROCESSING", "127.0.0.1:" + processingPort)
             .replace("JUNK", "127.0.0.1:" + junkPort)
             .replace("CLOSED", "127.0.0.1:" + Tools.freePort());
     Promise<Verdict> verdict = Promise.promise();
@@ -131,6 +151,9 @@ class ProberTest {
           http://HERE/429                           | warning HTTP 429
           http://HERE/503                           | critical HTTP 503
           http://HERE/endless                       | passing
+          http://HERE/large-headers                 | passing
+          http://PROCESSING/                        | passing
+          'http://HERE/unescaped?x=|'               | passing
           http://HERE/to?url=/200                   | passing
           http://HERE/to?url=http://OTHER/500       | critical HTTP 500
           http://HERE/to?url=http://127.0.0.2:1/    | critical it redirects to an address that may not be probed
@@ -154,6 +177,13 @@ class ProberTest {
   void aServerThatHangsFailsAtTheTimeout() {
     assertThat(probe("http://HERE/hang", 100, Probe.Options.DEFAULT))
         .isEqualTo("critical no answer within 100 ms");
+  }
+
+  @Test
+  @Covers("G2")
+  void aStallOfTheProberIsNoTimeoutOfTheServer() {
+    assertThat(probe("http://HERE/after-stall", STALL.toMillis() - 200, Probe.Options.DEFAULT))
+        .isEqualTo("passing");
   }
 
   @Test

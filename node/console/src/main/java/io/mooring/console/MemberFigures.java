@@ -2,6 +2,7 @@ package io.mooring.console;
 
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.Dangers;
 import io.mooring.base.Histogram;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
@@ -37,7 +38,8 @@ public record MemberFigures(
     Storage storage,
     List<WatchHub> hubs,
     Traffic traffic,
-    LongSupplier uptimeNs) {
+    LongSupplier uptimeNs,
+    Dangers dangers) {
 
   static final String TOPIC = "figures";
 
@@ -76,7 +78,8 @@ public record MemberFigures(
             .put("appliedIndex", raft.appliedIndex())
             .put("revision", view.revision())
             .put("compactRevision", Math.max(0, view.compactRevision()))
-            .put("traffic", traffic.read());
+            .put("traffic", traffic.read())
+            .put("dangers", raisedDangers());
     putStore(figures, view);
     putWatchers(figures);
     putPeers(figures, view);
@@ -106,6 +109,17 @@ public record MemberFigures(
     if (free != Long.MAX_VALUE) {
       figures.put("diskFree", free);
     }
+  }
+
+  private JsonArray raisedDangers() {
+    JsonArray raised = new JsonArray();
+    for (Dangers.Danger danger : dangers.all()) {
+      String advice = danger.advice();
+      if (advice != null) {
+        raised.add(JsonObject.of("id", danger.id(), "title", danger.title(), "advice", advice));
+      }
+    }
+    return raised;
   }
 
   private void putWatchers(JsonObject figures) {

@@ -6,6 +6,7 @@ import io.mooring.catalogue.CatalogueReader;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.read.ReaderPool;
+import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -13,7 +14,6 @@ import io.vertx.core.http.HttpClient;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -32,10 +32,14 @@ public final class DialectLoop {
   /**
    * What the loops of one dialect share.
    *
-   * @param term see {@link LeaderTask}
+   * @param name that of the dialect, and of its duties
    */
   public record Shared(
-      CatalogueReader catalogue, ReaderPool readers, HostResolver resolver, LongSupplier term) {}
+      String name,
+      CatalogueReader catalogue,
+      ReaderPool readers,
+      HostResolver resolver,
+      Duties duties) {}
 
   private final VertxLoop loop;
   private final boolean first;
@@ -103,11 +107,13 @@ public final class DialectLoop {
 
   /**
    * Runs a duty while this member is responsible for the dialect, until the member stops. That is
-   * the leader, unless the leader does not serve the dialect. Call it on the {@linkplain #isFirst
-   * first} loop only.
+   * the leader, unless the leader has no duty of the dialect; see {@link Duties}. Call it while the
+   * API of the {@linkplain #isFirst first} loop is created.
    */
   public LeaderTask whileLeading(long periodNs, LeaderTask.Duty duty) {
-    LeaderTask task = new LeaderTask(loop, shared.term, () -> periodNs, duty);
+    shared.duties.offer(shared.name);
+    LeaderTask task =
+        new LeaderTask(loop, () -> shared.duties.termOf(shared.name), () -> periodNs, duty);
     onStop(task::close);
     loop.execute(task::wake); // later, so that the caller can finish its construction
     return task;

@@ -10,6 +10,7 @@ public final class CheckMeter {
   final LongAdder skipped = new LongAdder();
   final LongAdder overruled = new LongAdder();
   volatile long delayNs;
+  volatile int held;
 
   public long passed() {
     return passed.sum();
@@ -27,6 +28,11 @@ public final class CheckMeter {
   /** Probes that have failed here, and passed on a second member. */
   public long overruled() {
     return overruled.sum();
+  }
+
+  /** Checks whose change to critical the expiry guard holds. */
+  public int held() {
+    return held;
   }
 
   /** For how long the oldest probe that is due has waited; 0 on a follower. */

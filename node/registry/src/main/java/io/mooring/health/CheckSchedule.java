@@ -1,6 +1,5 @@
 package io.mooring.health;
 
-import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
@@ -9,6 +8,7 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Status;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,60 +18,51 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks for which the leader keeps the time, as the catalogue has them: probes, and critical
+ * The checks for which a member keeps the time, as the catalogue has them: probes, and critical
  * checks that will remove their instance. Every member follows them, so that it can take over.
- * Confined to one loop.
+ *
+ * <p>Each probe has a random place within its interval, so that thousands of them do not start
+ * together after a restart or an election. Only a check without a result is due at once, since its
+ * instance is waiting to come up. Confined to one loop.
  */
 final class CheckSchedule {
 
-  /** One check of one instance. */
-  static final class Task {
-    final InstanceName instance;
-    private final long number;
-
-    /** As it is stored. */
-    HealthCheck check;
-
-    long criticalSinceNs;
-
-    /** Results in a row: positive if they have passed, and negative if they have failed. */
-    int streak;
-
-    /** Failures that have changed nothing. */
-    int repeats;
-
-    private long dueNs;
-    private boolean spread;
-    private boolean removed;
-
-    private Task(InstanceName instance, HealthCheck check, long number) {
-      this.instance = instance;
-      this.check = check;
-      this.number = number;
-    }
-
-    long dueNs() {
-      return dueNs;
-    }
-  }
-
-  private final boolean probing;
-  private final RandomGenerator random;
-  private final Map<InstanceName, List<Task>> tasks = new HashMap<>();
-
-  /** Without those that are running. */
-  private final TreeSet<Task> waiting =
-      new TreeSet<>(Comparator.comparingLong(Task::dueNs).thenComparingLong(task -> task.number));
+  /** Between two attempts to remove an instance. */
+  private static final long REMOVAL_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final CatalogueCursor cursor;
+  private final boolean probing;
+  private final RandomGenerator random;
+  private final Consumer<CheckTask> onRemoval;
+  private final Map<InstanceName, List<CheckTask>> tasks = new HashMap<>();
+
+  /**
+   * Without those that have been {@linkplain #pollDue taken} and not {@linkplain #plan planned}.
+   */
+  private final TreeSet<CheckTask> waiting =
+      new TreeSet<>(
+          Comparator.comparingLong((CheckTask task) -> task.dueNs)
+              .thenComparingLong(task -> task.number));
+
   private long nextNumber;
 
-  /** Creates an empty schedule, which has probes only if this member may make any. */
-  CheckSchedule(CatalogueCursor cursor, boolean probing, RandomGenerator random) {
+  /**
+   * Creates an empty schedule.
+   *
+   * @param probing whether this member may make probes; otherwise it leaves them out
+   * @param onRemoval learns of each task whose check has left the catalogue
+   */
+  CheckSchedule(
+      CatalogueCursor cursor,
+      boolean probing,
+      RandomGenerator random,
+      Consumer<CheckTask> onRemoval) {
+    this.onRemoval = onRemoval;
     this.cursor = cursor;
     this.probing = probing;
     this.random = random;
@@ -97,8 +88,10 @@ final class CheckSchedule {
         .orElse(1);
   }
 
-  /** Catches up with the catalogue. */
-  void follow(long nowNs) {
+  // Following the catalogue.
+
+  /** Catches up with the catalogue, and returns the view that the tasks now agree with. */
+  CatalogueView follow(long nowNs) {
     Set<InstanceName> changed = new HashSet<>();
     CatalogueView view =
         cursor.deliver(
@@ -117,97 +110,120 @@ final class CheckSchedule {
               }
             });
     changed.forEach(name -> update(name, view.instance(name), nowNs));
+    return view;
   }
 
   private static void addChecked(CatalogueView view, Set<InstanceName> names) {
-    for (TreeCursor<Service> services = view.services().cursor(); services.next(); ) {
-      for (TreeCursor<Instance> all = services.value().instances().cursor(); all.next(); ) {
-        if (!all.value().checks().isEmpty()) {
-          names.add(new InstanceName(services.value().fullName(), all.value().id()));
+    for (Service service : view.allServices()) {
+      for (Instance instance : service.allInstances()) {
+        if (!instance.checks().isEmpty()) {
+          names.add(new InstanceName(service.fullName(), instance.id()));
         }
       }
     }
   }
 
   private void update(InstanceName name, @Nullable Instance instance, long nowNs) {
-    List<Task> before = new ArrayList<>(tasks.getOrDefault(name, List.of()));
-    List<Task> after = new ArrayList<>(1);
-    for (HealthCheck check : instance == null ? List.<HealthCheck>of() : instance.checks()) {
-      if (check.probe() != null
-          ? probing
-          : check.state() == HealthCheck.State.CRITICAL && check.removeAfterMs() > 0) {
-        after.add(taskOf(name, check, before, nowNs));
+    List<CheckTask> before = new ArrayList<>(tasks.getOrDefault(name, List.of()));
+    List<CheckTask> after = new ArrayList<>(1);
+    if (instance != null) {
+      for (HealthCheck check : instance.checks()) {
+        if (needsTask(check)) {
+          CheckTask task = taskOf(name, check, before, nowNs);
+          task.instanceIsUp = instance.status() == Status.UP;
+          after.add(task);
+        }
       }
     }
-    for (Task gone : before) {
+    for (CheckTask gone : before) {
       gone.removed = true;
       waiting.remove(gone);
+      onRemoval.accept(gone);
     }
     tasks.compute(name, (same, old) -> after.isEmpty() ? null : after);
   }
 
+  private boolean needsTask(HealthCheck check) {
+    if (check.probe() != null) {
+      return probing;
+    }
+    return check.state() == HealthCheck.State.CRITICAL && check.removeAfterMs() > 0;
+  }
+
   /** Takes the task of a check out of those that its instance has had, or makes a new one. */
-  private Task taskOf(InstanceName name, HealthCheck check, List<Task> before, long nowNs) {
-    for (Task task : before) {
+  private CheckTask taskOf(
+      InstanceName name, HealthCheck check, List<CheckTask> before, long nowNs) {
+    for (CheckTask task : before) {
       if (task.check.with(check.state(), check.reason()).equals(check)) {
         before.remove(task);
-        if (task.check.state() != HealthCheck.State.CRITICAL) {
+        if (!task.isCritical()) {
           task.criticalSinceNs = nowNs;
         }
         task.check = check;
         return task;
       }
     }
-    Task task = new Task(name, check, nextNumber++);
-    task.criticalSinceNs = nowNs;
-    plan(task, check.probe() == null ? removalNs(task) : nowNs);
+    CheckTask task = new CheckTask(name, check, nextNumber++);
+    begin(task, nowNs);
     return task;
   }
 
+  // Keeping the time.
+
   /** Starts all times again, as a new leader does. */
   void restart(long nowNs) {
-    for (Task task : List.copyOf(waiting)) {
+    for (CheckTask task : List.copyOf(waiting)) {
       waiting.remove(task);
-      task.criticalSinceNs = nowNs;
-      task.streak = 0;
-      task.spread = false;
-      finish(task, nowNs);
+      begin(task, nowNs);
     }
   }
 
-  /** Returns the task that is due first; null if none is waiting. */
-  @Nullable Task first() {
-    return waiting.isEmpty() ? null : waiting.first();
+  private void begin(CheckTask task, long nowNs) {
+    task.forgetResults(nowNs);
+    task.spread = false;
+    if (task.check.probe() == null) {
+      add(task, task.removalNs());
+    } else if (task.check.state() == HealthCheck.State.PENDING) {
+      add(task, nowNs);
+    } else {
+      plan(task, nowNs, Long.MAX_VALUE);
+    }
   }
 
-  /** Takes a task out until it is {@linkplain #finish finished}. */
-  void begin(Task task) {
-    waiting.remove(task);
+  /** Returns whether a task is due by a time. */
+  boolean hasDue(long byNs) {
+    return !waiting.isEmpty() && waiting.first().dueNs <= byNs;
   }
 
-  /** Plans the next run of a task. Checks that have arrived together do not stay together. */
-  void finish(Task task, long nowNs) {
+  /** Takes out the task that has been due for longest; null if none is due. */
+  @Nullable CheckTask pollDue(long nowNs) {
+    return hasDue(nowNs) ? waiting.pollFirst() : null;
+  }
+
+  /**
+   * Plans the next run of a task that is not waiting. Runs that it has missed are not made up for.
+   *
+   * @param latestNs it is due by then, even if that is within its interval
+   */
+  void plan(CheckTask task, long nowNs, long latestNs) {
     Probe probe = task.check.probe();
     if (probe == null) {
-      plan(task, Math.max(removalNs(task), nowNs + TimeUnit.SECONDS.toNanos(1)));
+      add(task, Math.max(task.removalNs(), nowNs + REMOVAL_RETRY_NS));
       return;
     }
     long intervalNs = TimeUnit.MILLISECONDS.toNanos(probe.intervalMs());
-    long missed = task.spread ? Math.max(0, nowNs - task.dueNs) / intervalNs : 0;
-    plan(
-        task,
-        task.spread
-            ? task.dueNs + (missed + 1) * intervalNs
-            : nowNs + 1 + random.nextLong(intervalNs));
-    task.spread = true;
+    long dueNs;
+    if (task.spread) {
+      long missed = Math.max(0, nowNs - task.dueNs) / intervalNs;
+      dueNs = task.dueNs + (missed + 1) * intervalNs;
+    } else {
+      dueNs = nowNs + 1 + random.nextLong(intervalNs);
+      task.spread = true;
+    }
+    add(task, Math.min(dueNs, latestNs));
   }
 
-  /** Returns when a check that stays critical removes its instance. */
-  static long removalNs(Task task) {
-    return task.criticalSinceNs + TimeUnit.MILLISECONDS.toNanos(task.check.removeAfterMs());
-  }
-
-  private void plan(Task task, long dueNs) {
+  private void add(CheckTask task, long dueNs) {
     task.dueNs = dueNs;
     if (!task.removed) {
       waiting.add(task);

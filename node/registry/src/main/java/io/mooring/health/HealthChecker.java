@@ -20,12 +20,12 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the checks that are due while this member leads.
+ * Runs the checks that are due, while this member leads or stands in for a leader that cannot.
  *
  * <pre>
- *   due ──► probe ──► another status than the stored one? ──► write it
- *             │                      ▲
- *             └─ failed ──► a second member probes
+ *   CheckSchedule ──► ProbeQueue ──► Prober ──► Witnesses ──► CheckTask ──► SilenceGuard ──► write
+ *   is it due?        is a slot      probe      repeat a      often enough  is the change
+ *                     free?                     failure       in a row?     held?
  * </pre>
  *
  * <p>The status is in the instance's key, and only a result changes it. So a restart or a new
@@ -39,7 +39,7 @@ final class HealthChecker implements LeaderTask.Duty {
   /** Probes start together at multiples of this, since a wake-up costs as much as a probe. */
   private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Between two looks at which member leads. */
+  /** Between two looks at which member is responsible, while no probe is due. */
   private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Loop loop;
@@ -47,30 +47,36 @@ final class HealthChecker implements LeaderTask.Duty {
   private final InstanceRegistrar registrar;
   private final ProbePolicy policy;
   private final Prober prober;
-  private final Witnesses witnesses;
-  private final CheckSchedule schedule;
   private final CheckMeter meter;
+  private final Witnesses witnesses;
+  private final SilenceGuard guard;
   private final CatalogueCursor cursor;
+  private final CheckSchedule schedule;
+  private final ProbeQueue queue = new ProbeQueue(Limits.PROBES);
   private final LeaderTask leadership;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
-  private int running;
   private long skippedNs;
 
   HealthChecker(
-      Loop loop, RegistryVerticle.Parts parts, InstanceRegistrar registrar, Prober prober) {
+      Loop loop,
+      RegistryVerticle.Parts parts,
+      InstanceRegistrar registrar,
+      Prober prober,
+      SilenceGuard guard) {
     this.loop = loop;
-    RegistryVerticle.Cluster cluster = parts.cluster();
     this.catalogue = parts.catalogue();
     this.registrar = registrar;
     this.policy = parts.policy();
     this.prober = prober;
-    this.witnesses = new Witnesses(cluster, registrar);
-    this.cursor = new CatalogueCursor(catalogue);
-    this.leadership =
-        new LeaderTask(loop, () -> cluster.duties().termOf(Duties.PROBES), this::periodNs, this);
-    this.schedule =
-        new CheckSchedule(cursor, !policy.isOff(), new SplittableRandom(cluster.memberId()));
     this.meter = parts.meter();
+    this.witnesses = new Witnesses(loop, parts.cluster());
+    this.guard = guard;
+    this.cursor = new CatalogueCursor(catalogue);
+    SplittableRandom random = new SplittableRandom(parts.cluster().memberId());
+    this.schedule = new CheckSchedule(cursor, !policy.isOff(), random, guard::forget);
+    Duties duties = parts.cluster().duties();
+    this.leadership =
+        new LeaderTask(loop, () -> duties.termOf(Duties.PROBES), this::periodNs, this);
   }
 
   /** Begins to follow the checks. Changes without checks do not wake its loop. */
@@ -85,8 +91,9 @@ final class HealthChecker implements LeaderTask.Duty {
   }
 
   private void wake() {
+    schedule.follow(nowNs());
     leadership.wake();
-    if (running == 0) {
+    if (queue.isEmpty()) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
       awaitingIdle.clear();
       idle.forEach(Promise::complete);
@@ -97,6 +104,8 @@ final class HealthChecker implements LeaderTask.Duty {
     return loop.nowNs() + skippedNs;
   }
 
+  // The duty.
+
   @Override
   public void start() {
     schedule.restart(nowNs());
@@ -106,36 +115,36 @@ final class HealthChecker implements LeaderTask.Duty {
   public Future<?> tick() {
     long nowNs = nowNs();
     schedule.follow(nowNs);
-    CheckSchedule.Task next = schedule.first();
-    while (next != null && next.dueNs() <= nowNs && running < Limits.PROBES) {
-      begin(next);
-      next = schedule.first();
+    for (CheckTask due; (due = schedule.pollDue(nowNs)) != null; ) {
+      queue.add(due);
     }
-    meter.delayNs = next == null ? 0 : Math.max(0, nowNs - next.dueNs());
+    queue.admit().forEach(this::run);
+    meter.delayNs = queue.delayNs(nowNs);
     return Future.succeededFuture();
   }
 
   @Override
   public void stop() {
+    queue.drain().forEach(task -> schedule.plan(task, nowNs(), Long.MAX_VALUE));
+    guard.clear();
     meter.delayNs = 0;
   }
 
   @Override
   public boolean isIdle() {
-    schedule.follow(nowNs()); // also on a follower, which may have to take over
     return schedule.isEmpty();
   }
 
   private long periodNs() {
-    CheckSchedule.Task next = leadership.isOnDuty() ? schedule.first() : null;
-    return next != null && next.dueNs() - nowNs() < IDLE_NS ? TICK_NS : IDLE_NS;
+    boolean dueSoon = queue.hasWaiting() || schedule.hasDue(nowNs() + IDLE_NS);
+    return leadership.isOnDuty() && dueSoon ? TICK_NS : IDLE_NS;
   }
 
-  private void begin(CheckSchedule.Task task) {
-    schedule.begin(task);
-    running++;
-    Probe probe = task.check.probe();
-    (probe == null ? removeIfDue(task) : run(task, probe))
+  // One run of a task.
+
+  private void run(CheckTask task) {
+    Future.succeededFuture(task)
+        .compose(this::check)
         .onComplete(
             done -> {
               if (done.cause() instanceof NotProbedException) {
@@ -144,82 +153,104 @@ final class HealthChecker implements LeaderTask.Duty {
               if (done.failed()) {
                 policy.warn("a health check keeps its status: " + done.cause().getMessage());
               }
-              running--;
-              schedule.finish(task, nowNs());
+              queue.release(task);
+              long holdEndsNs = guard.holdEndsNs(task);
+              schedule.plan(task, nowNs(), holdEndsNs > nowNs() ? holdEndsNs : Long.MAX_VALUE);
               if (!awaitingIdle.isEmpty()) {
                 loop.execute(this::wake);
               }
             });
   }
 
-  private Future<Void> run(CheckSchedule.Task task, Probe probe) {
-    return prober
-        .probe(probe)
-        .compose(
-            own -> {
-              (own.isCritical() ? meter.failed : meter.passed).increment();
-              task.streak =
-                  own.isCritical()
-                      ? Math.max(-probe.failures(), Math.min(0, task.streak) - 1)
-                      : Math.min(probe.passes(), Math.max(0, task.streak) + 1);
-              if (task.streak < probe.passes() && -task.streak < probe.failures()) {
-                return Future.succeededFuture();
-              }
-              boolean news = own.state() != task.check.state() || isRemovalDue(task);
-              // The leader alone may be unable to reach an instance that has recovered.
-              boolean again =
-                  own.isCritical() && !news && ++task.repeats % SECOND_OPINION_EVERY == 0;
-              return own.isCritical() && (news || again)
-                  ? confirm(task, probe, own)
-                  : record(task, own);
-            });
+  private Future<Void> check(CheckTask task) {
+    Probe probe = task.check.probe();
+    if (task.removed) {
+      return Future.succeededFuture(); // while it waited for a slot
+    }
+    if (probe == null) {
+      return removeIfDue(task);
+    }
+    return prober.probe(probe).compose(own -> judge(task, probe, own));
   }
 
-  private Future<Void> confirm(CheckSchedule.Task task, Probe probe, Verdict own) {
+  private Future<Void> judge(CheckTask task, Probe probe, Verdict own) {
+    (own.isCritical() ? meter.failed : meter.passed).increment();
+    if (!leadership.isOnDuty()) {
+      return Future.succeededFuture(); // another member has taken over meanwhile
+    }
+    guard.observe(task, own);
+    if (!own.isCritical()) {
+      task.overruled = false;
+      return count(task, probe, own);
+    }
+    if (!needsWitness(task, probe)) {
+      var unused = task.count(own, probe); // too few in a row, or the check is critical already
+      return Future.succeededFuture();
+    }
     return witnesses
         .confirm(probe, own)
         .compose(
-            second -> {
-              if (!second.isCritical()) {
+            confirmed -> {
+              task.overruled = !confirmed.isCritical();
+              if (task.overruled) {
                 meter.overruled.increment();
-                return record(task, second);
               }
-              return record(task, own).compose(done -> removeIfDue(task));
+              return count(task, probe, confirmed);
             });
   }
 
-  private Future<Void> record(CheckSchedule.Task task, Verdict verdict) {
-    HealthCheck probed = task.check;
-    if (verdict.state() == probed.state()) {
+  /** Decides whether another member repeats a probe that has failed here. */
+  private boolean needsWitness(CheckTask task, Probe probe) {
+    if (task.overruled) {
+      return true; // this member's own results say nothing, so those of the others count in a row
+    }
+    if (!task.failsWithNext(probe)) {
+      return false;
+    }
+    boolean hasEffect = !task.isCritical() || task.isRemovalDue(nowNs());
+    // This member alone may be unable to reach an instance that has recovered.
+    return hasEffect || ++task.repeatedFailures % SECOND_OPINION_EVERY == 0;
+  }
+
+  /** Counts a pass or a confirmed failure, and carries out what follows from it. */
+  private Future<Void> count(CheckTask task, Probe probe, Verdict result) {
+    if (!leadership.isOnDuty()) {
+      return Future.succeededFuture();
+    }
+    guard.observe(task, result);
+    if (!task.count(result, probe)) {
+      return Future.succeededFuture();
+    }
+    if (result.state() == task.check.state()) {
+      return removeIfDue(task);
+    }
+    long intervalNs = TimeUnit.MILLISECONDS.toNanos(probe.intervalMs());
+    if (result.isSilence() && guard.holds(task, intervalNs, schedule.follow(nowNs()), nowNs())) {
       return Future.succeededFuture();
     }
     return edit(
         task,
         (stored, check) ->
-            check.state() == verdict.state()
+            check.state() == result.state()
                 ? stored
-                : stored.put(check.with(verdict.state(), verdict.reason())));
+                : stored.put(check.with(result.state(), result.reason())));
   }
 
-  private boolean isRemovalDue(CheckSchedule.Task task) {
-    return task.check.state() == HealthCheck.State.CRITICAL
-        && task.check.removeAfterMs() > 0
-        && nowNs() >= CheckSchedule.removalNs(task);
-  }
-
-  private Future<Void> removeIfDue(CheckSchedule.Task task) {
-    return isRemovalDue(task)
+  private Future<Void> removeIfDue(CheckTask task) {
+    if (guard.protectsFromRemoval(task)) {
+      task.criticalSinceNs = nowNs();
+    }
+    return task.isRemovalDue(nowNs())
         ? edit(task, (stored, check) -> check.state() == HealthCheck.State.CRITICAL ? null : stored)
         : Future.succeededFuture();
   }
 
   /** Edits the instance if it still has the check, and waits until the catalogue has the result. */
-  private Future<Void> edit(
-      CheckSchedule.Task task, BiFunction<Draft, HealthCheck, @Nullable Draft> edit) {
+  private Future<Void> edit(CheckTask task, BiFunction<Draft, HealthCheck, @Nullable Draft> edit) {
     HealthCheck known = task.check;
     return registrar
         .edit(
-            registrar.asRoot(),
+            registrar.member(),
             task.instance,
             stored -> {
               HealthCheck check = stored == null ? null : stored.check(known.id());
@@ -230,6 +261,8 @@ final class HealthChecker implements LeaderTask.Duty {
         .compose(written -> catalogue.current(loop))
         .mapEmpty();
   }
+
+  // The test kit's clock.
 
   /** Lets time pass at once, in as many steps as results in a row need, and runs what is due. */
   Future<Void> skip(long ns) {

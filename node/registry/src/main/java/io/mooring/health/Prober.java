@@ -10,7 +10,15 @@ import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.dial.HostResolver;
+import io.mooring.net.vertx.NettyChannel;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -35,8 +43,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.SocketException;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.List;
@@ -44,10 +50,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Makes probes, each over a connection of its own. Confined to one loop. */
+/**
+ * Makes probes, each over a connection of its own. A timeout counts only the time in which this
+ * member could have seen the answer (G2); see {@link StallMeter}. Confined to one loop.
+ */
 final class Prober {
 
   private static final int MAX_REDIRECTS = 5;
@@ -55,7 +65,16 @@ final class Prober {
   /** A body is read and dropped, so that the server can finish it. A longer one is cut off. */
   private static final int MAX_BODY_BYTES = 64 << 10;
 
+  /** Cookies and security policies easily exceed Vert.x's default of 8 KiB. */
+  private static final int MAX_HEADER_BYTES = 64 << 10;
+
   private static final int GRPC_PREFIX_BYTES = 5;
+
+  /** A gRPC health response has one number. */
+  private static final int MAX_GRPC_BYTES = 1 << 10;
+
+  /** After a stall of this length a lost connection may be this member's doing. */
+  private static final long NOTABLE_STALL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Each needs a client of Vert.x of its own. */
   private record Kind(boolean http2, boolean tls, boolean verify) {}
@@ -63,6 +82,7 @@ final class Prober {
   private final VertxLoop loop;
   private final Vertx vertx;
   private final ProbePolicy policy;
+  private final StallMeter stalls;
   private final Map<Kind, HttpClientAgent> clients = new HashMap<>();
   private @Nullable NetClient sockets;
 
@@ -71,6 +91,7 @@ final class Prober {
     this.loop = loop;
     this.vertx = loop.context().owner();
     this.policy = policy;
+    this.stalls = new StallMeter(loop);
   }
 
   /** Returns the verdict within the probe's timeout, or fails with a {@link NotProbedException}. */
@@ -83,27 +104,60 @@ final class Prober {
     private final Probe first;
     private final Promise<Verdict> result = loop.promise();
     private @Nullable HttpConnection connection;
+    private Loop.@Nullable Timer timeout;
     private Verdict atTimeout;
     private int redirects;
+    private boolean repeated;
+
+    // When it began, on the loop's clock and on the meter of stalls.
+    private long startNs;
+    private long stalledAtStartNs;
 
     Attempt(Probe probe) {
       first = probe;
-      atTimeout = Verdict.critical("no answer within " + probe.timeoutMs() + " ms");
+      atTimeout = Verdict.timedOut(probe.timeoutMs());
     }
 
     Future<Verdict> start() {
-      Loop.Timer timeout =
-          loop.timer(
-              TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()),
-              () -> result.tryComplete(atTimeout));
-      send(first).onComplete(result::tryComplete, this::failed);
+      stalls.acquire();
+      begin();
       return result
           .future()
           .andThen(
               done -> {
-                timeout.cancel();
+                cancelTimeout();
+                stalls.release();
                 close();
               });
+    }
+
+    private void begin() {
+      startNs = loop.nowNs();
+      stalledAtStartNs = stalls.stalledNs();
+      redirects = 0;
+      awaitTimeout();
+      send(first).onComplete(result::tryComplete, this::failed);
+    }
+
+    private long stalledNs() {
+      return stalls.stalledNs() - stalledAtStartNs;
+    }
+
+    private void awaitTimeout() {
+      cancelTimeout();
+      long attentiveNs = loop.nowNs() - startNs - stalledNs();
+      long remainingNs = TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()) - attentiveNs;
+      if (remainingNs > 0) {
+        timeout = loop.timer(remainingNs, this::awaitTimeout);
+      } else {
+        result.tryComplete(atTimeout);
+      }
+    }
+
+    private void cancelTimeout() {
+      if (timeout != null) {
+        timeout.cancel();
+      }
     }
 
     private void close() {
@@ -115,6 +169,9 @@ final class Prober {
 
     /** The message of a failure may quote the server, so only its class counts. */
     private void failed(Throwable cause) {
+      if (result.future().isComplete()) {
+        return;
+      }
       if (cause instanceof NotProbedException && redirects > 0) {
         result.tryComplete(Verdict.critical("it redirects to an address that may not be probed"));
       } else if (cause instanceof NotProbedException) {
@@ -123,8 +180,13 @@ final class Prober {
           || cause instanceof ChannelException
           || cause instanceof BindException) {
         result.tryFail(new NotProbedException("the member lacks sockets or lookups for probes"));
+      } else if (!repeated && !ConnectFailure.isRefused(cause) && stalledNs() >= NOTABLE_STALL_NS) {
+        // The timeouts of Vert.x and of the server have not allowed for the stall.
+        repeated = true;
+        close();
+        begin();
       } else {
-        result.tryComplete(Verdict.critical(reason(cause)));
+        result.tryComplete(verdictOf(cause));
       }
     }
 
@@ -185,6 +247,10 @@ final class Prober {
           .onSuccess(
               open -> {
                 connection = open.exceptionHandler(lost -> {}); // the request fails, too
+                Channel channel = NettyChannel.of(open);
+                if (channel != null && channel.isOpen()) {
+                  NettyChannel.addBeforeVertx(channel, new InterimResponses());
+                }
                 if (result.future().isComplete()) {
                   close();
                 }
@@ -197,6 +263,7 @@ final class Prober {
               .setProtocolVersion(kind.http2 ? HttpVersion.HTTP_2 : HttpVersion.HTTP_1_1)
               .setHttp2ClearTextUpgrade(false)
               .setKeepAlive(false)
+              .setMaxHeaderSize(MAX_HEADER_BYTES)
               .setSsl(kind.tls)
               .setUseAlpn(kind.tls && kind.http2)
               .setForceSni(kind.tls)
@@ -224,7 +291,7 @@ final class Prober {
       response.exceptionHandler(lost -> {});
       if (status / 100 == 3 && location != null && probe.options().redirects()) {
         close();
-        Probe next = redirected(probe, location);
+        Probe next = Redirects.follow(probe, location);
         return next == null || ++redirects > MAX_REDIRECTS
             ? Future.succeededFuture(Verdict.critical("its redirects cannot be followed"))
             : send(next);
@@ -235,7 +302,7 @@ final class Prober {
               : new Verdict(
                   status == 429 ? HealthCheck.State.WARNING : HealthCheck.State.CRITICAL,
                   "HTTP " + status);
-      return body(response).map(atTimeout).otherwise(atTimeout);
+      return body(response, 0).map(atTimeout).otherwise(atTimeout);
     }
 
     private Future<Verdict> grpc(HttpClientConnection open, Probe probe) {
@@ -258,43 +325,38 @@ final class Prober {
                           .appendByte((byte) 0)
                           .appendInt(message.length)
                           .appendBytes(message)))
-          .compose(response -> body(response).map(body -> judgeGrpc(response, body)));
+          .compose(
+              response -> body(response, MAX_GRPC_BYTES).map(body -> judgeGrpc(response, body)));
     }
   }
 
-  private static Future<Buffer> body(HttpClientResponse response) {
-    Buffer body = Buffer.buffer();
+  /** Vert.x skips only the interim responses 100 and 103, and takes a 102 for the final one. */
+  private static final class InterimResponses extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      if (message instanceof HttpResponse response
+          && response.status().codeClass() == HttpStatusClass.INFORMATIONAL
+          && response.status().code() > HttpResponseStatus.SWITCHING_PROTOCOLS.code()) {
+        response.setStatus(HttpResponseStatus.EARLY_HINTS);
+      }
+      context.fireChannelRead(message);
+    }
+  }
+
+  /** Reads a body, and returns no more than its first bytes. */
+  private static Future<Buffer> body(HttpClientResponse response, int keptBytes) {
+    Buffer kept = Buffer.buffer(0);
+    AtomicInteger receivedBytes = new AtomicInteger();
     Promise<Buffer> read = Promise.promise();
     response.handler(
         part -> {
-          if (body.length() + part.length() > MAX_BODY_BYTES) {
-            read.tryComplete(body);
-          } else {
-            body.appendBuffer(part);
+          kept.appendBuffer(part, 0, Math.min(part.length(), keptBytes - kept.length()));
+          if (receivedBytes.addAndGet(part.length()) > MAX_BODY_BYTES) {
+            read.tryComplete(kept);
           }
         });
-    response.end().onComplete(end -> read.tryComplete(body), read::tryFail);
+    response.end().onComplete(end -> read.tryComplete(kept), read::tryFail);
     return read.future();
-  }
-
-  /** Returns the probe of the place to which a response leads; null if that is no HTTP URL. */
-  private static @Nullable Probe redirected(Probe probe, String location) {
-    try {
-      Endpoint from = probe.target();
-      String url =
-          new URI(from.scheme() + "://" + from.address() + probe.path())
-              .resolve(new URI(location))
-              .toString();
-      Endpoint to = Endpoint.parse(url);
-      // Headers may hold a password, and must not reach another server.
-      Probe.Options elsewhere =
-          new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
-      return to != null && to.scheme().startsWith("http")
-          ? probe.at(url, to.equals(from) ? probe.options() : elsewhere)
-          : null;
-    } catch (URISyntaxException | IllegalArgumentException malformed) {
-      return null;
-    }
   }
 
   private static Verdict judgeGrpc(HttpClientResponse response, Buffer body) {
@@ -318,20 +380,29 @@ final class Prober {
     }
   }
 
-  private static String reason(Throwable cause) {
+  private static Verdict verdictOf(Throwable cause) {
     if (cause instanceof UnknownHostException) {
-      return "its host name does not resolve";
-    }
-    if (cause instanceof SSLException) {
-      return "the TLS handshake failed";
+      return Verdict.UNRESOLVED;
     }
     if (ConnectFailure.isRefused(cause)) {
-      return "connection refused";
+      return Verdict.critical("connection refused");
     }
+    if (isUnanswered(cause) || isUnanswered(cause.getCause())) {
+      return Verdict.UNREACHABLE;
+    }
+    return Verdict.critical(
+        cause instanceof SSLException
+            ? "the TLS handshake failed"
+            : "the connection ended without a valid answer");
+  }
+
+  private static boolean isUnanswered(@Nullable Throwable cause) {
     return cause instanceof ConnectException
-            || cause instanceof NoRouteToHostException
-            || cause instanceof TimeoutException
-        ? "its host does not answer"
-        : "the connection ended without a valid answer";
+        || cause instanceof NoRouteToHostException
+        || cause instanceof TimeoutException
+        || cause instanceof SslHandshakeTimeoutException
+        // The JDK has no class for a member without any route.
+        || (cause instanceof SocketException
+            && String.valueOf(cause.getMessage()).contains("unreachable"));
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.health;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
+import io.mooring.base.Dangers;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Probe;
@@ -10,48 +11,52 @@ import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.control.Reconciler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.lease.GuardedPrefix;
 import io.mooring.machine.auth.Access;
-import io.mooring.raft.Consensus;
-import io.mooring.raft.MemberLinks;
 import io.mooring.registry.leader.Duties;
+import io.mooring.registry.leader.MemberSurvey;
+import io.mooring.registry.leader.RegistrySettings;
 import io.mooring.service.inquiry.Inquiries;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member does for the registry without a request: the {@link Reconciler}, and the {@link
- * HealthChecker}. With probes it has an event loop of its own.
+ * What a member does for the registry without a request: the {@link Reconciler}, the {@link
+ * HealthChecker} and the {@link MemberSurvey}. With probes it has an event loop of its own.
  */
 public final class RegistryVerticle extends VerticleBase {
-
-  /** This member among the others. */
-  public record Cluster(
-      long memberId,
-      Consensus consensus,
-      MemberLinks links,
-      Duties duties,
-      Supplier<Inquiries> inquiries) {}
 
   /**
    * What it works with.
    *
    * @param registrars creates the registrar of a loop
+   * @param guardedPrefixes those of the expiry guard
    */
   public record Parts(
-      Cluster cluster,
+      MemberSurvey.Cluster cluster,
       Catalogue catalogue,
       ProbePolicy policy,
       Function<Loop, InstanceRegistrar> registrars,
-      CheckMeter meter) {}
+      CheckMeter meter,
+      RegistrySettings settings,
+      List<GuardedPrefix> guardedPrefixes,
+      Dangers dangers) {}
 
-  private record Started(Loop loop, Reconciler reconciler, HealthChecker checker, Prober prober) {}
+  private record Started(
+      Loop loop,
+      Reconciler reconciler,
+      HealthChecker checker,
+      Prober prober,
+      MemberSurvey survey) {}
 
   private final Parts parts;
+  private final SilenceGuard guard;
+  private final Dangers.Danger settingsDiffer;
   private volatile @Nullable Started started;
 
   /** Probes for other members that are under way. */
@@ -59,6 +64,12 @@ public final class RegistryVerticle extends VerticleBase {
 
   public RegistryVerticle(Parts parts) {
     this.parts = parts;
+    this.guard =
+        new SilenceGuard(parts.guardedPrefixes, parts.meter, SilenceGuard.declareIn(parts.dangers));
+    this.settingsDiffer = MemberSurvey.declareIn(parts.dangers);
+    if (!parts.policy.isOff()) {
+      parts.cluster.duties().offer(Duties.PROBES);
+    }
   }
 
   @Override
@@ -70,10 +81,12 @@ public final class RegistryVerticle extends VerticleBase {
         new Started(
             loop,
             new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
-            new HealthChecker(loop, parts, registrar, prober),
-            prober);
+            new HealthChecker(loop, parts, registrar, prober, guard),
+            prober,
+            new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));
     all.reconciler.start();
     all.checker.open();
+    all.survey.start();
     started = all;
     return Future.succeededFuture();
   }
@@ -84,12 +97,20 @@ public final class RegistryVerticle extends VerticleBase {
     started = null;
     if (all != null) {
       all.checker.close();
+      all.survey.close();
     }
     return Future.succeededFuture();
   }
 
-  /** Repeats the probes that the leader asks for, within this member's own policy. */
+  /**
+   * Repeats the probes that another member asks for, within this member's own policy, and answers
+   * its survey. Both fail until it has started, by when the dialects have offered their duties.
+   */
   public void addTo(Inquiries inquiries) {
+    inquiries.answer(
+        MemberSurvey.TOPIC,
+        Access.Need.ROOT,
+        (call, none) -> onLoop(call.loop(), all -> Future.succeededFuture(all.survey.answer())));
     inquiries.answer(
         Witnesses.TOPIC,
         Access.Need.ROOT,
@@ -116,7 +137,7 @@ public final class RegistryVerticle extends VerticleBase {
    * Lets time pass at once for probes; completes when those that were due have had their effect.
    */
   public Future<Void> skip(Loop caller, long ns) {
-    return onLoop(caller, all -> all.checker.skip(ns));
+    return onLoop(caller, all -> all.survey.refresh().compose(known -> all.checker.skip(ns)));
   }
 
   /** Completes when all that this member has applied has had its effect on the instances. */

@@ -3,9 +3,11 @@ package io.mooring.registry.api;
 import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.testing.Covers;
 import io.mooring.registry.api.CatalogueRoutes.Route;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
+import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,6 +130,18 @@ class CatalogueAccessTest {
     String login = "{'name':'" + user + "','password':'p'}";
     return nobody.with(
         "Authorization", "Bearer " + nobody.rpc("auth/authenticate", login).getString("token"));
+  }
+
+  @Test
+  @Covers("G9")
+  void theMetricsNeedNoLoginAndSoNameNoNamespace() {
+    String name = "{'namespace':'takeover'," + DB;
+    root.call("POST register", name + ",'endpoints':['tcp://h:1']}");
+    root.call("POST deregister", name + "}");
+    assertThat(root.each("problems?namespace=takeover", "name")).containsExactly("db");
+    assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
+        .contains("mooring_catalogue_problems{problem=\"vanished\",registry_namespace=\"*\"}")
+        .doesNotContain("takeover");
   }
 
   @Test

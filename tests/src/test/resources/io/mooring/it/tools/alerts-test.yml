@@ -160,3 +160,22 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringServiceUnavailable", alertstate="firing", severity="critical", job="mooring", registry_namespace="default", problem="vanished"}
             value: 1
+  - name: members differ for good, differed during a rollout, and hold silent instances
+    interval: 1m
+    input_series:
+      - series: mooring_danger{job="mooring", instance="a", danger="settings-differ"}
+        values: 1x20
+      - series: mooring_danger{job="mooring", instance="b", danger="settings-differ"}
+        values: 0x10 1x9
+      - series: mooring_danger{job="mooring", instance="a", danger="plain-listener"}
+        values: 0x20
+      - series: mooring_health_checks_held{job="mooring", instance="a"}
+        values: 0x14 20x5
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringDanger", alertstate="firing", severity="warning", job="mooring", instance="a", danger="settings-differ"}
+            value: 1
+          - labels: ALERTS{alertname="MooringProbesHeld", alertstate="firing", severity="critical", job="mooring", instance="a"}
+            value: 1

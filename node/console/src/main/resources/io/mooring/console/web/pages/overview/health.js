@@ -2,6 +2,7 @@
 
 import { html } from 'lit';
 import { count, plural, size } from '../../lib/format.js';
+import { dangers } from './dangers.js';
 
 /**
  * @typedef {object} Member the figures are absent unless its state is "up"
@@ -22,6 +23,7 @@ import { count, plural, size } from '../../lib/format.js';
  * @property {number} [quotaUsed]
  * @property {number} [uptimeSeconds]
  * @property {boolean} [receivingSnapshot]
+ * @property {import('./dangers.js').Danger[]} [dangers]
  * @property {import('./traffic.js').Traffic} [traffic]
  */
 
@@ -64,7 +66,7 @@ export function findings({ members, alarms }) {
           : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
     });
   }
-  return [...found, ...members.flatMap((member) => trouble(member, hasLeader && spare >= 0))];
+  return [...found, ...members.flatMap((member) => trouble(member, hasLeader && spare >= 0)), ...dangers({ members })];
 }
 
 /**

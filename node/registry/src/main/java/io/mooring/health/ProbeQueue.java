@@ -1,0 +1,146 @@
+package io.mooring.health;
+
+import io.mooring.catalogue.Namespace;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+
+/**
+ * Shares the slots for probes among the checks that are due, so that hanging probes delay neither
+ * other namespaces nor other services (G3, G9).
+ *
+ * <p>Each service has a lane, and the lanes take turns. But a probe that hangs keeps its slot for
+ * seconds, so turns alone do not suffice: some slots must always be free. As with the dynamic
+ * thresholds of a switch's buffer, a namespace may have {@link #FACTOR} times as many slots as are
+ * free, and a lane that many times as many as its namespace could still get. Of 1,000 slots, one
+ * namespace gets at most 800, and one lane 762.
+ *
+ * <p>The checks of a namespace that are known to be silent share one lane, whatever their service.
+ * Their instances are down already. Confined to the loop of the checks.
+ */
+final class ProbeQueue {
+
+  private static final int FACTOR = 4;
+
+  /** Stands for the service in the lane of silent checks. No service has an empty name. */
+  private static final String SILENT = "";
+
+  private record LaneName(Namespace namespace, String service) {}
+
+  private static final class Lane {
+    final LaneName name;
+    final Queue<CheckTask> due = new ArrayDeque<>(1);
+    int running;
+
+    Lane(LaneName name) {
+      this.name = name;
+    }
+  }
+
+  private final int slots;
+
+  /** Those with a task that is due or running. */
+  private final Map<LaneName, Lane> lanes = new HashMap<>();
+
+  /** Those with a task that is due, in the order of their turns. */
+  private final Set<Lane> turns = new LinkedHashSet<>();
+
+  private final Map<CheckTask, Lane> running = new HashMap<>();
+  private final Map<Namespace, Integer> runningByNamespace = new HashMap<>();
+
+  ProbeQueue(int slots) {
+    this.slots = slots;
+  }
+
+  /** Adds a task that is due. */
+  void add(CheckTask task) {
+    String service = task.isKnownSilent() ? SILENT : task.instance.service().name();
+    LaneName name = new LaneName(task.instance.service().namespace(), service);
+    Lane lane = lanes.computeIfAbsent(name, Lane::new);
+    lane.due.add(task);
+    turns.add(lane);
+  }
+
+  /**
+   * Returns the tasks that may start now. Each has a slot until it is {@link #release released}.
+   */
+  List<CheckTask> admit() {
+    List<CheckTask> admitted = new ArrayList<>();
+    // No slot becomes free meanwhile, so a lane that has no turn now gets none later in this call.
+    for (Queue<Lane> round = new ArrayDeque<>(turns); !round.isEmpty(); ) {
+      Lane lane = round.remove();
+      if (!hasSlot(lane)) {
+        continue;
+      }
+      CheckTask task = lane.due.remove();
+      lane.running++;
+      running.put(task, lane);
+      runningByNamespace.merge(lane.name.namespace, 1, Integer::sum);
+      admitted.add(task);
+      turns.remove(lane);
+      if (!lane.due.isEmpty()) {
+        turns.add(lane);
+        round.add(lane);
+      }
+    }
+    return admitted;
+  }
+
+  private boolean hasSlot(Lane lane) {
+    int free = slots - running.size();
+    int freeForNamespace = FACTOR * free - runningByNamespace.getOrDefault(lane.name.namespace, 0);
+    return lane.running < FACTOR * freeForNamespace;
+  }
+
+  /** Frees the slot of a task. */
+  void release(CheckTask task) {
+    Lane lane = running.remove(task);
+    if (lane != null) {
+      lane.running--;
+      runningByNamespace.computeIfPresent(lane.name.namespace, (same, n) -> n == 1 ? null : n - 1);
+      dropIfUnused(lane);
+    }
+  }
+
+  /** Removes and returns the tasks that have not started. */
+  List<CheckTask> drain() {
+    List<CheckTask> drained = new ArrayList<>();
+    for (Lane lane : turns) {
+      drained.addAll(lane.due);
+      lane.due.clear();
+      dropIfUnused(lane);
+    }
+    turns.clear();
+    return drained;
+  }
+
+  private void dropIfUnused(Lane lane) {
+    if (lane.running == 0 && lane.due.isEmpty()) {
+      lanes.remove(lane.name);
+    }
+  }
+
+  /** Returns whether a task waits for a slot. */
+  boolean hasWaiting() {
+    return !turns.isEmpty();
+  }
+
+  /** Returns whether no task waits or runs. */
+  boolean isEmpty() {
+    return lanes.isEmpty();
+  }
+
+  /** Returns for how long the task that has been due for longest has waited; 0 if none waits. */
+  long delayNs(long nowNs) {
+    long delayNs = 0;
+    for (Lane lane : turns) {
+      delayNs = Math.max(delayNs, nowNs - lane.due.element().dueNs);
+    }
+    return delayNs;
+  }
+}

@@ -1,0 +1,204 @@
+package io.mooring.registry.leader;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.Dangers;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.eventloop.Loop;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.MemberLinks;
+import io.mooring.registry.json.Fields;
+import io.mooring.service.inquiry.Inquiries;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Learns the {@link RegistrySettings} and the {@link Duties} of the other members, and raises a
+ * danger while their settings differ from this member's.
+ *
+ * <p>Settings change only with a restart, so a member is asked once for each connection to it. A
+ * member whose own settings are not {@linkplain RegistrySettings#inUse in use} only answers. If two
+ * differ in what matters, one of them therefore asks. Confined to one loop.
+ */
+public final class MemberSurvey {
+
+  /** The topic of its inquiries. */
+  public static final String TOPIC = "registry";
+
+  private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** This member among the others. */
+  public record Cluster(
+      long memberId,
+      Consensus consensus,
+      MemberLinks links,
+      Duties duties,
+      Supplier<Inquiries> inquiries) {}
+
+  /**
+   * What another member has answered.
+   *
+   * @param difference how it differs, as the rest of a sentence; empty if it does not
+   * @param definite false if it has not answered, so that it is asked again
+   */
+  private record Answer(Set<String> duties, String difference, boolean definite) {}
+
+  /** One connection to another member. */
+  private static final class Other {
+    final long firstSeenNs;
+    @Nullable Answer answer;
+    Future<?> inquiry = Future.succeededFuture();
+
+    Other(long firstSeenNs) {
+      this.firstSeenNs = firstSeenNs;
+    }
+  }
+
+  private final Loop loop;
+  private final Cluster cluster;
+  private final RegistrySettings settings;
+  private final Dangers.Danger danger;
+  private final Map<Long, Other> others = new HashMap<>();
+  private boolean closed;
+
+  /**
+   * Creates a survey that asks nothing until it is started.
+   *
+   * @param danger from {@link #declareIn}
+   */
+  public MemberSurvey(
+      Loop loop, Cluster cluster, RegistrySettings settings, Dangers.Danger danger) {
+    this.loop = loop;
+    this.cluster = cluster;
+    this.settings = settings;
+    this.danger = danger;
+  }
+
+  /** Declares the danger of members that differ. */
+  public static Dangers.Danger declareIn(Dangers dangers) {
+    return dangers.declare("settings-differ", "The members differ in their registry settings");
+  }
+
+  /** Looks for new connections from now on. */
+  public void start() {
+    if (settings.inUse() && !closed) {
+      var unused = refresh();
+      loop.alignedTimer(PERIOD_NS, this::start);
+    }
+  }
+
+  public void close() {
+    closed = true;
+  }
+
+  /** Returns this member's answer to the inquiry of another. */
+  public JsonObject answer() {
+    return JsonObject.of(
+        "settings",
+        settings.toJson(),
+        "duties",
+        new JsonArray(List.copyOf(cluster.duties.offered())));
+  }
+
+  /** Asks the members that have newly connected; completes when they have answered or failed to. */
+  public Future<?> refresh() {
+    if (!settings.inUse()) {
+      return Future.succeededFuture();
+    }
+    long nowNs = loop.nowNs();
+    // A connection that is younger than our knowledge of it is another one; none has the age -1.
+    boolean disconnected =
+        others
+            .entrySet()
+            .removeIf(
+                other ->
+                    cluster.links.connectedNs(other.getKey())
+                        < nowNs - other.getValue().firstSeenNs);
+    if (disconnected) {
+      publish();
+    }
+    List<Future<?>> firstInquiries = new ArrayList<>();
+    for (Member member : cluster.consensus.view().members().list()) {
+      long id = member.getID();
+      if (id == cluster.memberId || cluster.links.connectedNs(id) < 0) {
+        continue;
+      }
+      Other other = others.computeIfAbsent(id, any -> new Other(loop.nowNs()));
+      if (other.inquiry.isComplete() && (other.answer == null || !other.answer.definite)) {
+        other.inquiry = ask(id, other);
+        firstInquiries.add(other.inquiry);
+      } else if (other.answer == null) {
+        firstInquiries.add(other.inquiry);
+      }
+    }
+    return Future.join(firstInquiries);
+  }
+
+  private Future<?> ask(long memberId, Other other) {
+    Requester root = Requester.member(loop, cluster.consensus);
+    return cluster
+        .inquiries
+        .get()
+        .ask(root.context(), memberId, TOPIC, new JsonObject())
+        .map(this::read)
+        .otherwise(MemberSurvey::withoutAnswer)
+        .onSuccess(
+            answer -> {
+              other.answer = answer;
+              publish();
+            });
+  }
+
+  private Answer read(JsonObject json) {
+    Fields answer = Fields.tolerant(json, Fields.Names.EXACT);
+    String flags =
+        settings.differencesFrom(answer.strings("settings")).stream()
+            .map(flag -> "--" + flag)
+            .collect(Collectors.joining(", "));
+    return new Answer(
+        Set.copyOf(answer.texts("duties")), flags.isEmpty() ? "" : "differs in " + flags, true);
+  }
+
+  private static Answer withoutAnswer(Throwable cause) {
+    return Inquiries.isOlderRelease(cause)
+        ? new Answer(Set.of(), "runs an earlier release, which does not report its settings", true)
+        : new Answer(Set.of(), "", false);
+  }
+
+  private void publish() {
+    Map<Long, Set<String>> duties = new HashMap<>();
+    StringBuilder differences = new StringBuilder();
+    for (Member member : cluster.consensus.view().members().list()) {
+      Other other = others.get(member.getID());
+      Answer answer = other == null ? null : other.answer;
+      if (answer != null) {
+        duties.put(member.getID(), answer.duties);
+        if (!answer.difference.isEmpty()) {
+          differences.append("The member %s %s. ".formatted(nameOf(member), answer.difference));
+        }
+      }
+    }
+    cluster.duties.update(duties);
+    if (differences.isEmpty()) {
+      danger.clear();
+    } else {
+      danger.raise(
+          differences
+              + "Answers, probes and the expiry guard then depend on the member that is asked or"
+              + " leads. Start all members with the same release and the same settings.");
+    }
+  }
+
+  private static String nameOf(Member member) {
+    return member.getName().isEmpty() ? Long.toHexString(member.getID()) : member.getName();
+  }
+}

@@ -1,0 +1,108 @@
+package io.mooring.registry.leader;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.config.CatalogueSettings;
+import io.mooring.config.DialectSettings;
+import io.mooring.config.DnsSettings;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.catalogue.Source;
+import io.mooring.lease.GuardedPrefix;
+import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The settings of the registry in which the members of a cluster must agree, in the form in which
+ * they compare them. Members of different releases exchange it, so the text of a value must not
+ * change, and a setting that only one of two members reports is not compared.
+ *
+ * @param digests of the values, by the names of their flags. Some values have passwords
+ * @param inUse whether any of them asks for more than a member does by default
+ */
+public record RegistrySettings(Map<String, String> digests, boolean inUse) {
+
+  /** The flag of a dialect's listener is reported only while that is on. */
+  private static final String LISTENER = "listen-";
+
+  public static RegistrySettings of(NodeConfig config) {
+    CatalogueSettings catalogue = config.catalogue();
+    NodeConfig.Limits limits = config.limits();
+    Map<String, String> values = new HashMap<>();
+    values.put("catalogue", Boolean.toString(catalogue.enabled()));
+    values.put("catalogue-max-bytes", Long.toString(catalogue.maxBytes()));
+    values.put(
+        "catalogue-prefixes",
+        sorted(catalogue.sources().stream().map(it -> it.layout().text() + "=" + it.prefix())));
+    values.put(
+        "health-check-networks",
+        sorted(
+            catalogue.probedNetworks().stream()
+                .map(it -> it.address().getHostAddress() + "/" + it.prefixBits())));
+    values.put("lease-expiry-guard", Integer.toString(limits.leaseExpiryGuard()));
+    values.put(
+        "lease-expiry-guard-prefixes",
+        sorted(limits.guardedPrefixes().stream().map(RegistrySettings::textOf)));
+    config.dialects().forEach(dialect -> addDialect(values, dialect));
+    boolean servesDns = config.dns().listen() != null;
+    if (servesDns) {
+      addDns(values, config.dns());
+    }
+    values.replaceAll((flag, value) -> UUID.nameUUIDFromBytes(value.getBytes(UTF_8)).toString());
+    return new RegistrySettings(
+        Map.copyOf(values),
+        servesDns
+            || !config.dialects().isEmpty()
+            || !catalogue.probedNetworks().isEmpty()
+            || !catalogue.sources().equals(Source.DEFAULTS)
+            || limits.leaseExpiryGuard() > 0
+            || !limits.guardedPrefixes().isEmpty());
+  }
+
+  private static void addDialect(Map<String, String> values, DialectSettings dialect) {
+    values.put(LISTENER + dialect.name(), "on"); // each member has an address of its own
+    values.put(dialect.name() + "-namespace", dialect.namespace());
+    dialect.options().forEach((option, value) -> values.put(dialect.name() + "-" + option, value));
+  }
+
+  /** Not every member need serve DNS, but those that do must give the same answers. */
+  private static void addDns(Map<String, String> values, DnsSettings dns) {
+    values.put("dns-domain", String.join(".", dns.domain()));
+    values.put("dns-datacenter", dns.datacenter());
+    values.put("dns-prefixes", sorted(dns.prefixes().stream()));
+    values.put("dns-label-owners", sorted(dns.labelOwners().stream()));
+  }
+
+  private static String textOf(GuardedPrefix guarded) {
+    return guarded.prefix().toStringUtf8()
+        + (guarded.eachDirectory() ? "*=" : "=")
+        + guarded.percent();
+  }
+
+  private static String sorted(Stream<String> entries) {
+    return entries.sorted().distinct().collect(Collectors.joining(","));
+  }
+
+  JsonObject toJson() {
+    return new JsonObject(new HashMap<>(digests));
+  }
+
+  /** Returns the names of the flags in which another member differs, sorted. */
+  Set<String> differencesFrom(Map<String, String> others) {
+    Set<String> flags = new TreeSet<>(digests.keySet());
+    flags.addAll(others.keySet());
+    flags.removeIf(
+        flag -> {
+          boolean comparable =
+              flag.startsWith(LISTENER) || (digests.containsKey(flag) && others.containsKey(flag));
+          return !comparable || Objects.equals(digests.get(flag), others.get(flag));
+        });
+    return flags;
+  }
+}
