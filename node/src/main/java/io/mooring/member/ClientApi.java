@@ -21,7 +21,6 @@ import io.mooring.console.Traffic;
 import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
-import io.mooring.dialect.DialectListener;
 import io.mooring.dialect.DialectServer;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
@@ -182,26 +181,17 @@ final class ClientApi {
             routes,
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
-    Map<String, DialectListener> dialects = registry.dialects(loop, hub, own, readers, number == 0);
+    Map<String, DialectServer> dialects = registry.dialects(loop, hub, own, readers, number == 0);
     Map<String, Handler<HttpServerRequest>> routers = new HashMap<>();
     dialects.forEach(
         (name, listener) ->
             routers.put(
                 name, new HttpRouter(vertx, router -> guarded(router).route().handler(listener))));
-    Map<String, DialectServer> servers =
-        registry.dialectServers(loop, hub, own, readers, number == 0);
-    servers.forEach(
-        (name, server) ->
-            routers.put(
-                name, new HttpRouter(vertx, router -> guarded(router).route().handler(server))));
     return new ClientHandlers(
         grpc,
         new HttpRouter(vertx, router -> addRoutes(guarded(router), loop, grpc, hub, own)),
         routers,
-        () -> {
-          dialects.values().forEach(DialectListener::drain);
-          servers.values().forEach(DialectServer::drain);
-        });
+        () -> dialects.values().forEach(DialectServer::drain));
   }
 
   private Router guarded(Router router) {

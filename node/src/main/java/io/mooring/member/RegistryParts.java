@@ -8,7 +8,6 @@ import io.mooring.catalogue.store.Transactions;
 import io.mooring.config.DialectSettings;
 import io.mooring.console.HeldLeases;
 import io.mooring.dialect.Dialect;
-import io.mooring.dialect.DialectListener;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.dialect.DialectServer;
@@ -42,7 +41,6 @@ import io.mooring.watch.WatchHub;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -57,7 +55,6 @@ final class RegistryParts {
   private final ServiceFactory services;
   private final MemberCore core;
   private final LeaseExpiry leases;
-  private final Map<DialectSettings, Dialect.Server> dialects = new LinkedHashMap<>();
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
   private final MemoryBudget budget;
   private final Duties duties;
@@ -105,14 +102,9 @@ final class RegistryParts {
     CatalogueMetrics.registerChecks(core.metrics(), meter);
     for (DialectSettings settings : core.config().dialects()) {
       Dialect dialect = Dialect.named(settings.name());
-      Dialect.ApiFactory factory = dialect.open(new Dialect.Settings(settings, budget));
-      if (factory != null) {
-        apis.put(settings.name(), factory);
-      } else {
-        dialects.put(settings, Objects.requireNonNull(dialect.open(settings)));
-      }
+      apis.put(settings.name(), dialect.open(new Dialect.Settings(settings, budget)));
     }
-    if (!core.config().dialects().isEmpty()) {
+    if (!apis.isEmpty()) {
       CatalogueMetrics.registerDialects(core.metrics(), requests);
     }
   }
@@ -163,26 +155,7 @@ final class RegistryParts {
   }
 
   /** Builds what serves the protocols of other registries on a client loop, by their names. */
-  Map<String, DialectListener> dialects(
-      VertxLoop loop,
-      WatchHub hub,
-      ServiceFactory.Services own,
-      ReaderPool readers,
-      boolean firstLoop) {
-    Map<String, DialectListener> listeners = new HashMap<>();
-    dialects.forEach(
-        (settings, server) -> {
-          RegistryAccess access = access(settings.name(), loop, hub, own, readers);
-          listeners.put(
-              settings.name(),
-              new DialectListener(
-                  settings.name(), loop, server.onLoop(access, firstLoop), logins, requests));
-        });
-    return listeners;
-  }
-
-  /** Builds what serves the protocols of other registries on a client loop, by their names. */
-  Map<String, DialectServer> dialectServers(
+  Map<String, DialectServer> dialects(
       VertxLoop loop,
       WatchHub hub,
       ServiceFactory.Services own,

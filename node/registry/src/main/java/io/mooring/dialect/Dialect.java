@@ -1,15 +1,11 @@
 package io.mooring.dialect;
 
-import io.mooring.api.error.WireError;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.config.DialectSettings;
 import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
-import io.vertx.core.Future;
-import io.vertx.core.http.HttpServerRequest;
 import java.util.ServiceLoader;
-import org.jspecify.annotations.Nullable;
 
 /** The protocol of another registry, found by {@link ServiceLoader}. */
 public interface Dialect {
@@ -18,14 +14,7 @@ public interface Dialect {
   String name();
 
   /** Creates what the loops of one member share. It opens nothing that must be closed. */
-  default @Nullable ApiFactory open(Settings settings) {
-    return null;
-  }
-
-  /** Like {@link #open(Settings)}, for a protocol that has its own routing. */
-  default @Nullable Server open(DialectSettings settings) {
-    return null;
-  }
+  ApiFactory open(Settings settings);
 
   /** What a member's flags say about the protocol, and the memory that it may use. */
   final class Settings {
@@ -58,34 +47,6 @@ public interface Dialect {
   interface ApiFactory {
     /** Creates the API of a client loop, on that loop. */
     WebApi create(RegistryAccess registry, DialectLoop loop);
-  }
-
-  /** The protocol in one member. Any thread. */
-  interface Server {
-    /**
-     * Creates the handler of a client loop, on that loop.
-     *
-     * @param first true for one loop of the member, which does the work that no request causes
-     */
-    Handler onLoop(RegistryAccess registry, boolean first);
-  }
-
-  /** Serves the requests of one client loop, and is confined to it. */
-  interface Handler {
-    /** Returns {@code user:password} from a request; null if it has none. */
-    @Nullable String login(HttpServerRequest request);
-
-    /** Returns the time after which a request is refused, unless it {@link Exchange#hold holds}. */
-    long timeoutNs();
-
-    /** Serves a request whose password is right, or that has none. It may throw. */
-    Future<HttpReply> serve(Exchange exchange);
-
-    /** Returns the reply for what {@link #serve} has failed with, or for a refusal before it. */
-    HttpReply refusal(WireError error);
-
-    /** Answers the requests that wait, and ends all other work: the member stops. */
-    void drain();
   }
 
   /**

@@ -38,24 +38,6 @@ public final class Encodings<V> {
     this.sizeBytes = sizeBytes;
   }
 
-  /** For a dialect that has no budget yet. */
-  public Encodings() {
-    this(new MemoryBudget(64 << 20), any -> 512);
-  }
-
-  /** For a dialect that has no {@link DialectLoop} yet. */
-  public Future<V> get(RegistryAccess registry, String key, String version, Supplier<V> encode) {
-    CompletableFuture<V> cached = find(key, version);
-    if (cached == null) {
-      Future<V> made = registry.offLoop(encode);
-      put(key, version, made.toCompletionStage().toCompletableFuture());
-      return made;
-    }
-    return cached.isDone()
-        ? Future.succeededFuture(cached.join())
-        : Future.fromCompletionStage(cached, registry.loop().context());
-  }
-
   /** Returns an encoding, and makes it on this thread if need be. Not for an event loop. */
   public V get(Object key, Object version, Supplier<V> encode) {
     CompletableFuture<V> cached = find(key, version);

@@ -1,7 +1,6 @@
 package io.mooring.dialect;
 
 import io.mooring.api.error.Code;
-import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Member;
@@ -30,9 +29,6 @@ import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
@@ -44,9 +40,6 @@ import org.jspecify.annotations.Nullable;
  * the caller's permissions. One for each client loop, and confined to it.
  */
 public final class RegistryAccess {
-
-  /** Changes of the catalogue that follow each other faster are reported together. */
-  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final WireError NOT_WHOLE =
       new TransportError(
@@ -199,10 +192,6 @@ public final class RegistryAccess {
     this.instances = new InstanceAccess(dialect, loop, member, registrar, store);
   }
 
-  public VertxLoop loop() {
-    return loop;
-  }
-
   public InstanceRegistrar registrar() {
     return registrar;
   }
@@ -353,31 +342,6 @@ public final class RegistryAccess {
     return registrar
         .mayEdit(context, name)
         .compose(allowed -> member.policy.admit(loop.context(), checks));
-  }
-
-  /**
-   * Runs a task on this loop soon after each change of the catalogue.
-   *
-   * @param wanted asked on the catalogue's thread, so that an idle loop is not woken
-   */
-  public void onChange(BooleanSupplier wanted, Runnable task) {
-    AtomicBoolean planned = new AtomicBoolean();
-    Runnable run =
-        () -> {
-          planned.set(false);
-          task.run();
-        };
-    member.catalogue.addListener(
-        () -> {
-          if (wanted.getAsBoolean() && planned.compareAndSet(false, true)) {
-            loop.execute(() -> loop.timer(GATHER_NS, run));
-          }
-        });
-  }
-
-  /** Does work that may take long on a reader thread, and completes on this loop. */
-  public <T> Future<T> offLoop(Supplier<T> work) {
-    return member.readers.submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
   }
 
   /** Makes any text a name or an id, by percent-encoding what a key's segment cannot hold. */

@@ -15,7 +15,7 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.mooring.registry.web.Arguments;
-import io.mooring.registry.web.WebApi;
+import io.mooring.registry.web.HttpErrors;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -204,7 +204,7 @@ public final class Registrations {
         .map(
             found -> {
               if (!found) {
-                throw WebApi.error(
+                throw HttpErrors.of(
                         Code.NOT_FOUND,
                         "there is no such instance with the TTL check \"" + check + "\"")
                     .exception();

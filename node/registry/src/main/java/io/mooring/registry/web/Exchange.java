@@ -187,6 +187,7 @@ public final class Exchange {
 
   /**
    * Counts a reply that this request keeps while it waits. Parts that requests share count once.
+   * Any thread.
    *
    * @throws EtcdException "too many requests" if it does not fit
    */

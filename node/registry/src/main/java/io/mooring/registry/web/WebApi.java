@@ -12,11 +12,6 @@ import java.util.List;
  */
 public interface WebApi {
 
-  /** See {@link HttpErrors#of}. */
-  static WireError error(Code code, String text) {
-    return HttpErrors.of(code, text);
-  }
-
   /** Returns its routes. The pipeline asks once. */
   RouteTable routes();
 
