@@ -228,9 +228,6 @@ public final class Limits {
   /** Streams of the catalogue's changes. A further one gets "too many requests". */
   public static final int CATALOGUE_STREAMS = 1_000;
 
-  /** Body of a request in the protocol of another registry. */
-  public static final int DIALECT_BODY_BYTES = 4 << 20;
-
   /**
    * Bodies, replies and cached encodings of the catalogue's API, the console and the dialects. A
    * request that does not fit gets "too many requests".
@@ -346,6 +343,12 @@ public final class Limits {
 
   /** Instances of a service from which one response is made. Of more, a sample is taken. */
   public static final int DNS_INSTANCES = 10_000;
+
+  /** Encoded answers for tags and schemes. The least recently used are evicted. */
+  public static final long DNS_CACHE_BYTES = 32L << 20;
+
+  /** See {@link #DNS_CACHE_BYTES}. */
+  public static final int DNS_CACHE_BYTES_HEAP_PART = 32;
 
   /** Services without an instance that keep their labels. */
   public static final int DNS_ABSENT_SERVICES = 10_000;

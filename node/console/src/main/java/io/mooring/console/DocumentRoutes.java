@@ -19,6 +19,12 @@ final class DocumentRoutes {
   /** The most that the starter's parser takes. */
   private static final int MAX_CHARS = 3 << 20;
 
+  /** SnakeYAML keeps the text as code points, and each scalar as a string. */
+  private static final long BYTES_PER_CHAR = 6;
+
+  /** A node with its two marks, and the object that is made from it. */
+  private static final long NODE_BYTES = 400;
+
   private DocumentRoutes() {}
 
   static void addTo(ApiRoutes api, Console.Parts parts) {
@@ -28,6 +34,7 @@ final class DocumentRoutes {
         call -> {
           boolean yaml = call.arguments().required("format").equals("yaml");
           String text = call.arguments().required("text");
+          call.exchange().reserve(parsedBytes(text));
           return parts
               .readers()
               .submit(
@@ -36,6 +43,12 @@ final class DocumentRoutes {
                       JsonObject.of("problem", yaml ? yamlProblem(text) : propertiesProblem(text)),
                   EtcdError.TOO_MANY_REQUESTS);
         });
+  }
+
+  /** Estimates the heap of a parsed document from the characters that may begin or end a node. */
+  private static long parsedBytes(String text) {
+    long nodes = text.chars().filter(next -> "\n\r,:?[{-".indexOf(next) >= 0).count();
+    return BYTES_PER_CHAR * text.length() + NODE_BYTES * nodes;
   }
 
   /** Returns why Spring would not read a text, or nothing. */

@@ -1,6 +1,6 @@
 package io.mooring.dialect;
 
-import io.mooring.registry.web.BoundedCache;
+import io.mooring.base.BoundedCache;
 import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import java.util.concurrent.CompletableFuture;

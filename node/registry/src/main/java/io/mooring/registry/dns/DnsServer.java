@@ -1,5 +1,6 @@
 package io.mooring.registry.dns;
 
+import io.mooring.base.BoundedCache;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
@@ -75,11 +76,15 @@ public final class DnsServer implements AutoCloseable {
       CatalogueReader catalogue,
       BooleanSupplier usersEnabled,
       LabelFile labels,
+      Resources resources,
       String threadName) {
     this.address = Check.present(settings.listen(), "an address for DNS");
     this.labels = labels;
     LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
-    this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners);
+    BoundedCache subsets =
+        new BoundedCache(
+            resources.smaller(Limits.DNS_CACHE_BYTES, Limits.DNS_CACHE_BYTES_HEAP_PART));
+    this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners, subsets);
     this.zone = new Zone(settings, address.getAddress(), index, random);
     ThreadFactory threads =
         task -> {
@@ -106,7 +111,8 @@ public final class DnsServer implements AutoCloseable {
       LabelFile labels,
       Resources resources,
       String threadName) {
-    DnsServer server = new DnsServer(settings, catalogue, usersEnabled, labels, threadName);
+    DnsServer server =
+        new DnsServer(settings, catalogue, usersEnabled, labels, resources, threadName);
     try {
       server.listen(settings, resources);
     } catch (RuntimeException e) {

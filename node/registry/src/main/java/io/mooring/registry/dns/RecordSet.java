@@ -45,6 +45,11 @@ final class RecordSet {
     }
   }
 
+  /** Estimates its heap. */
+  long sizeBytes() {
+    return 128 + data.length + (long) (2 * Integer.BYTES + Long.BYTES) * order.length;
+  }
+
   int size() {
     return order.length;
   }

@@ -90,6 +90,14 @@ final class Records {
             .toArray();
   }
 
+  /** Estimates its heap. */
+  long sizeBytes() {
+    return ipv4.sizeBytes()
+        + ipv6.sizeBytes()
+        + services.sizeBytes()
+        + (long) Integer.BYTES * targets.length;
+  }
+
   /** What an SRV record points to. */
   private record Target(ByteBuffer name, int port, int priority, @Nullable ByteBuffer address) {}
 

@@ -1,5 +1,6 @@
 package io.mooring.registry.dns;
 
+import io.mooring.base.BoundedCache;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.CatalogueView;
@@ -37,6 +38,7 @@ final class ServiceIndex {
   private final List<String> domain;
   private final RandomGenerator random;
   private final LabelOwners owners;
+  private final BoundedCache subsets;
 
   /** The services that {@link #owners} knows to be present. */
   private final Set<ServiceName> names = new HashSet<>();
@@ -51,7 +53,9 @@ final class ServiceIndex {
       BooleanSupplier usersEnabled,
       DnsSettings settings,
       RandomGenerator random,
-      LabelOwners owners) {
+      LabelOwners owners,
+      BoundedCache subsets) {
+    this.subsets = subsets;
     this.catalogue = catalogue;
     this.cursor = new CatalogueCursor(catalogue);
     this.usersEnabled = usersEnabled;
@@ -107,7 +111,7 @@ final class ServiceIndex {
   ServiceRecords recordsOf(Service service) {
     ServiceRecords records = recordsByName.get(service.fullName());
     if (records == null || !records.isCurrent(service)) {
-      records = new ServiceRecords(service, served, domain, random);
+      records = new ServiceRecords(service, served, domain, random, subsets);
       recordsByName.put(service.fullName(), records);
     }
     return records;

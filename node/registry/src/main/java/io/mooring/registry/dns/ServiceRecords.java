@@ -1,5 +1,6 @@
 package io.mooring.registry.dns;
 
+import io.mooring.base.BoundedCache;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.Instance;
@@ -7,12 +8,11 @@ import io.mooring.catalogue.Service;
 import io.mooring.registry.dns.Records.Destination;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,20 +22,44 @@ final class ServiceRecords {
   /** Queries after which a sample is drawn anew, so that all instances get traffic. */
   private static final int QUERIES_PER_SAMPLE = 100;
 
+  private enum Kind {
+    SCHEME,
+    TAG
+  }
+
+  private record SubsetName(Object owner, Kind kind, String label) {}
+
+  /** The records are null if the name does not exist. */
+  private record Subset(@Nullable Records records) {}
+
   /** Weak, since the records of a service that nobody asks for outlive its state. */
   private final WeakReference<Service> service;
 
   private final ServedKeys served;
   private final List<String> domain;
   private final RandomGenerator random;
+  private final BoundedCache subsets;
+
+  /** Stands for this object in the cache, which must not keep its main records on the heap. */
+  private final Object cacheOwner = new Object();
+
   private @Nullable Records main;
-  private @Nullable Map<String, Records> byScheme;
-  private @Nullable Map<String, List<Destination>> byTag;
-  private final Map<String, Records> encodedTags = new HashMap<>();
   private boolean sampled;
   private int queries;
 
-  ServiceRecords(Service service, ServedKeys served, List<String> domain, RandomGenerator random) {
+  /**
+   * Creates the records, each kind when it is first asked for.
+   *
+   * @param subsets keeps those of schemes and tags. An instance may have thousands of tags, so they
+   *     are not bounded by the size of the catalogue, as the main records are
+   */
+  ServiceRecords(
+      Service service,
+      ServedKeys served,
+      List<String> domain,
+      RandomGenerator random,
+      BoundedCache subsets) {
+    this.subsets = subsets;
     this.service = new WeakReference<>(service);
     this.served = served;
     this.domain = domain;
@@ -57,43 +81,51 @@ final class ServiceRecords {
 
   /** Returns the records of the endpoints with a scheme; null if no instance has one. */
   @Nullable Records withScheme(Service current, String scheme) {
-    if (byScheme == null) {
-      Map<String, List<Destination>> grouped = new HashMap<>();
-      for (Instance instance : instances(current)) {
-        for (Endpoint endpoint : instance.endpoints()) {
-          if (!endpoint.scheme().isEmpty()) {
-            grouped
-                .computeIfAbsent(endpoint.scheme(), any -> new ArrayList<>())
-                .add(destination(instance, endpoint.ip(), endpoint.host(), endpoint.port()));
-          }
-        }
-      }
-      Map<String, Records> encoded = new HashMap<>();
-      if (!isLarge(current)) {
-        schemes(current).forEach(name -> grouped.putIfAbsent(name, List.of()));
-      }
-      grouped.forEach((name, destinations) -> encoded.put(name, new Records(destinations, domain)));
-      byScheme = encoded;
-    }
-    Records records = byScheme.get(scheme);
-    return records == null && isLarge(current) ? new Records(List.of(), domain) : records;
+    return subset(Kind.SCHEME, scheme, () -> findWithScheme(current, scheme));
   }
 
   /** Returns the records of the instances with a tag in lower case; null if none takes traffic. */
   @Nullable Records withTag(Service current, String tag) {
-    if (byTag == null) {
-      byTag = new HashMap<>();
-      for (Instance instance : instances(current)) {
-        String tags = instance.metadata().getOrDefault("tags", "").toLowerCase(Locale.ROOT);
-        for (String one : Set.copyOf(List.of(tags.split(",")))) {
-          byTag.computeIfAbsent(one, any -> new ArrayList<>()).add(mainOf(instance));
+    return subset(Kind.TAG, tag, () -> findWithTag(current, tag));
+  }
+
+  private @Nullable Records subset(Kind kind, String label, Supplier<@Nullable Records> find) {
+    SubsetName name = new SubsetName(cacheOwner, kind, label);
+    if (subsets.get(name) instanceof Subset cached) {
+      return cached.records;
+    }
+    Records records = find.get();
+    subsets.put(
+        name, new Subset(records), label.length() + (records == null ? 0 : records.sizeBytes()));
+    return records;
+  }
+
+  private @Nullable Records findWithScheme(Service current, String scheme) {
+    List<Destination> found = new ArrayList<>();
+    for (Instance instance : instances(current)) {
+      for (Endpoint endpoint : instance.endpoints()) {
+        if (!scheme.isEmpty() && endpoint.scheme().equals(scheme)) {
+          found.add(destination(instance, endpoint.ip(), endpoint.host(), endpoint.port()));
         }
       }
     }
-    List<Destination> found = byTag.get(tag);
-    return found == null
-        ? null
-        : encodedTags.computeIfAbsent(tag, any -> new Records(found, domain));
+    boolean exists = !found.isEmpty() || isLarge(current) || schemes(current).contains(scheme);
+    return exists ? new Records(found, domain) : null;
+  }
+
+  private @Nullable Records findWithTag(Service current, String tag) {
+    List<Destination> found = new ArrayList<>();
+    for (Instance instance : instances(current)) {
+      if (hasTag(instance, tag)) {
+        found.add(mainOf(instance));
+      }
+    }
+    return found.isEmpty() ? null : new Records(found, domain);
+  }
+
+  private static boolean hasTag(Instance instance, String tag) {
+    String tags = instance.metadata().getOrDefault("tags", "").toLowerCase(Locale.ROOT);
+    return tag.indexOf(',') < 0 && ("," + tags + ",").contains("," + tag + ",");
   }
 
   /** Whether it takes too long to prove that no instance has a scheme. */

@@ -1,5 +1,6 @@
 package io.mooring.registry.web;
 
+import io.mooring.base.BoundedCache;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;

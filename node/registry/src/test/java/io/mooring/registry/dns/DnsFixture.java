@@ -2,6 +2,7 @@ package io.mooring.registry.dns;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.base.BoundedCache;
 import io.mooring.catalogue.CatalogueIndex;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.CatalogueView;
@@ -29,6 +30,7 @@ import org.xbill.DNS.Section;
 final class DnsFixture implements CatalogueReader {
 
   final DnsMeter meter = new DnsMeter();
+  final BoundedCache subsets = new BoundedCache(64 << 10);
   final DnsSettings settings;
   final Zone zone;
   final Responder responder;
@@ -47,7 +49,8 @@ final class DnsFixture implements CatalogueReader {
     this.index = new CatalogueIndex(Source.DEFAULTS, catalogueBytes);
     SplittableRandom random = new SplittableRandom(1);
     LabelOwners owners = new LabelOwners(unsavedLabels(), settings.labelOwners(), meter);
-    ServiceIndex services = new ServiceIndex(this, () -> usersEnabled, settings, random, owners);
+    ServiceIndex services =
+        new ServiceIndex(this, () -> usersEnabled, settings, random, owners, subsets);
     this.zone = new Zone(settings, settings.listen().getAddress(), services, random);
     this.responder = new Responder(settings, zone, meter);
   }

@@ -14,6 +14,7 @@ import io.mooring.catalogue.ServiceName;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -283,5 +284,20 @@ class ZoneTest {
     assertNegative(dns.ask("green." + PAY, A), NXDOMAIN);
     assertNegative(dns.ask("pay.service.dc2.mooring.", A), NXDOMAIN);
     assertNegative(dns.ask("dc1.mooring.", A), NOERROR);
+  }
+
+  @Test
+  void theAnswersForManyTagsStayWithinTheirCache() {
+    List<String> tags = IntStream.range(0, 500).mapToObj(i -> "t" + i).toList();
+    dns.put(
+        "/services/pay/a",
+        DnsFixture.value("pay", "a", 1, "grpc://10.0.0.1:1")
+            .replace("\"weight\"", "\"tags\":\"" + String.join(",", tags) + "\",\"weight\""));
+    for (String tag : tags) {
+      assertThat(dns.answers(tag + "." + PAY, A)).containsExactly("10.0.0.1");
+    }
+    assertThat(dns.subsets.bytes()).isBetween(32L << 10, 64L << 10);
+    assertThat(dns.answers("t0." + PAY, A)).as("after its eviction").containsExactly("10.0.0.1");
+    assertNegative(dns.ask("t1,t2." + PAY, A), NXDOMAIN);
   }
 }

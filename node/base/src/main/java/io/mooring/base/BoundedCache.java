@@ -1,4 +1,4 @@
-package io.mooring.registry.web;
+package io.mooring.base;
 
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -17,7 +17,7 @@ public final class BoundedCache {
   private final Map<Object, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
-  BoundedCache(long maxBytes) {
+  public BoundedCache(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
