@@ -149,7 +149,10 @@ final class RegistryParts {
       CallDispatcher calls) {
     return new CatalogueRoutes.Handlers(
         new CatalogueApi(
-            loop, new CatalogueApi.Shared(catalogue, readers, held::ask, streams), service, calls),
+            loop,
+            new CatalogueApi.Shared(catalogue, readers, budget, held::ask, streams),
+            service,
+            calls),
         new Controls(loop, catalogue, service),
         new Registrations(loop, catalogue, service, registrar(loop), policy));
   }

@@ -3,6 +3,7 @@ package io.mooring.base;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A cache with a limit in bytes, which evicts the least recently used entries. Any thread. */
@@ -45,6 +46,21 @@ public final class BoundedCache {
     }
     entries.put(key, entry);
     bytes += entry.bytes;
+  }
+
+  /**
+   * Like {@link #put}, unless the key has a value that may stay.
+   *
+   * @return the value that the key has now, which may have been evicted at once
+   */
+  public synchronized Object putUnless(
+      Predicate<Object> mayStay, Object key, Object value, long heldBytes) {
+    Object old = get(key);
+    if (old != null && mayStay.test(old)) {
+      return old;
+    }
+    put(key, value, heldBytes);
+    return value;
   }
 
   /** Like {@link #put}, but only if the key still has this value. */

@@ -23,7 +23,11 @@ public final class Encodings<V> {
 
   private record Key(Encodings<?> owner, Object key) {}
 
-  private record Entry<V>(Object version, CompletableFuture<V> value) {}
+  private record Entry<V>(Object version, CompletableFuture<V> value) {
+    boolean serves(Object wanted) {
+      return version.equals(wanted) && !value.isCompletedExceptionally();
+    }
+  }
 
   private final BoundedCache cache;
   private final ToLongFunction<V> sizeBytes;
@@ -45,38 +49,45 @@ public final class Encodings<V> {
       return cached.join();
     }
     V made = encode.get();
-    put(key, version, CompletableFuture.completedFuture(made));
+    Entry<V> entry = new Entry<>(version, CompletableFuture.completedFuture(made));
+    cache.put(new Key(this, key), entry, sizeOf(key, version) + sizeBytes.applyAsLong(made));
     return made;
   }
 
   /** Returns an encoding on a loop. It is made elsewhere, once for all who ask meanwhile. */
+  @SuppressWarnings({"unchecked", "ReferenceEquality"}) // see find; entries are equal by identity
   public Future<V> get(DialectLoop loop, Object key, Object version, Supplier<V> encode) {
-    CompletableFuture<V> cached = find(key, version);
-    if (cached == null) {
-      Future<V> made = loop.offLoop(encode);
-      put(key, version, made.toCompletionStage().toCompletableFuture());
-      return made;
+    CompletableFuture<V> value = find(key, version);
+    if (value == null) {
+      // After a change all loops miss at the same moment, and only one of them may encode.
+      Key owned = new Key(this, key);
+      Entry<V> own = new Entry<>(version, new CompletableFuture<>());
+      long keyBytes = sizeOf(key, version);
+      Entry<V> entry =
+          (Entry<V>) cache.putUnless(old -> ((Entry<?>) old).serves(version), owned, own, keyBytes);
+      if (entry == own) {
+        return loop.offLoop(encode)
+            .onFailure(own.value::completeExceptionally)
+            .onSuccess(
+                made -> {
+                  own.value.complete(made);
+                  cache.resize(owned, own, keyBytes + sizeBytes.applyAsLong(made));
+                });
+      }
+      value = entry.value;
     }
-    return cached.isDone() && !cached.isCompletedExceptionally()
-        ? Future.succeededFuture(cached.join())
-        : Future.fromCompletionStage(cached, loop.context());
+    return value.isDone() && !value.isCompletedExceptionally()
+        ? Future.succeededFuture(value.join())
+        : Future.fromCompletionStage(value, loop.context());
   }
 
   @SuppressWarnings("unchecked") // only this object puts entries under keys that name it
   private @Nullable CompletableFuture<V> find(Object key, Object version) {
     Entry<V> entry = (Entry<V>) cache.get(new Key(this, key));
-    boolean usable =
-        entry != null && entry.version.equals(version) && !entry.value.isCompletedExceptionally();
-    return entry != null && usable ? entry.value : null;
+    return entry != null && entry.serves(version) ? entry.value : null;
   }
 
-  private void put(Object key, Object version, CompletableFuture<V> value) {
-    Key owned = new Key(this, key);
-    Entry<V> entry = new Entry<>(version, value);
-    long keyBytes = (long) BYTES_PER_CHAR * (key.toString().length() + version.toString().length());
-    cache.put(owned, entry, keyBytes);
-    var unused =
-        value.thenAccept(
-            made -> cache.resize(owned, entry, keyBytes + sizeBytes.applyAsLong(made)));
+  private static long sizeOf(Object key, Object version) {
+    return (long) BYTES_PER_CHAR * (key.toString().length() + version.toString().length());
   }
 }

@@ -10,6 +10,8 @@ import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.web.Arguments;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.MemoryBudget;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -42,6 +44,7 @@ public final class CatalogueApi {
   public record Shared(
       Catalogue catalogue,
       ReaderPool readers,
+      MemoryBudget budget,
       Function<CallContext, Future<long[]>> heldLeases,
       AtomicInteger streams) {}
 
@@ -86,8 +89,10 @@ public final class CatalogueApi {
     return list(context, arguments, lists -> lists.namespaces(catalogue.unixMs()));
   }
 
-  Future<Buffer> prometheus(CallContext context, Arguments arguments) {
-    return lists(context, arguments).compose(lists -> offLoop(lists::prometheusTargets));
+  Future<HttpReply> prometheus(CallContext context, Arguments arguments) {
+    return lists(context, arguments)
+        .compose(lists -> offLoop(() -> lists.prometheusTargets(shared.budget())))
+        .map(body -> HttpReply.of(200, HttpReply.JSON, body));
   }
 
   private Future<Lists> lists(CallContext context, Arguments arguments) {

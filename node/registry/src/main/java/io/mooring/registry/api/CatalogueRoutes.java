@@ -5,7 +5,6 @@ import io.mooring.api.error.WireError;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.gateway.JsonErrors;
 import io.mooring.net.http.BrowserGuard;
-import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpErrors;
@@ -111,12 +110,6 @@ public final class CatalogueRoutes extends JsonApi {
     }
   }
 
-  private Future<HttpReply> serve(Route route, Exchange exchange) {
-    ApiCall call = new ApiCall(exchange, argumentsOf(route, exchange));
-    return run(route, call)
-        .map(json -> json == null ? HttpReply.WRITTEN_BY_ROUTE : reply(200, json));
-  }
-
   private static Arguments argumentsOf(Route route, Exchange exchange) {
     if (!route.method.equals("POST")) {
       return Arguments.ofQuery(queryOf(exchange), route.arguments);
@@ -129,33 +122,37 @@ public final class CatalogueRoutes extends JsonApi {
     return Arguments.ofJson(bodyOf(exchange), route.arguments, NO_STRINGS);
   }
 
-  /** Completes with the JSON of the reply, or with null when a stream has begun. */
-  private Future<@Nullable Buffer> run(Route route, ApiCall call) {
+  private Future<HttpReply> serve(Route route, Exchange exchange) {
+    Arguments arguments = argumentsOf(route, exchange);
     if (handlers == null) {
       handlers = newHandlers.get();
     }
     CatalogueApi api = handlers.lists;
-    CallContext context = call.context();
-    Arguments arguments = call.arguments();
+    CallContext context = exchange.context();
     return switch (route) {
-      case SERVICES -> api.list(context, arguments, Lists::services);
-      case INSTANCES -> api.instances(context, arguments);
-      case CHANGES -> api.list(context, arguments, Lists::changes);
-      case WATCH -> api.watch(context, arguments, call.exchange().routing()).mapEmpty();
-      case CONTROLS -> api.list(context, arguments, Lists::controls);
-      case SKIPPED -> api.list(context, arguments, Lists::skipped);
-      case PREFIXES -> api.prefixes(context);
-      case NAMESPACES -> api.namespaces(context, arguments);
-      case PROBLEMS -> api.problems(context, arguments);
+      case SERVICES -> ok(api.list(context, arguments, Lists::services));
+      case INSTANCES -> ok(api.instances(context, arguments));
+      case CHANGES -> ok(api.list(context, arguments, Lists::changes));
+      case WATCH ->
+          api.watch(context, arguments, exchange.routing()).map(HttpReply.WRITTEN_BY_ROUTE);
+      case CONTROLS -> ok(api.list(context, arguments, Lists::controls));
+      case SKIPPED -> ok(api.list(context, arguments, Lists::skipped));
+      case PREFIXES -> ok(api.prefixes(context));
+      case NAMESPACES -> ok(api.namespaces(context, arguments));
+      case PROBLEMS -> ok(api.problems(context, arguments));
       case PROMETHEUS -> api.prometheus(context, arguments);
-      case REGISTER -> handlers.registrations.register(context, arguments);
-      case RENEW -> handlers.registrations.renew(context, arguments);
-      case DEREGISTER -> handlers.registrations.deregister(context, arguments);
-      case DRAIN -> handlers.controls.drain(context, arguments);
-      case UNDRAIN -> handlers.controls.undrain(context, arguments);
-      case WEIGHT -> handlers.controls.weight(context, arguments);
-      case DELETE_CONTROL -> handlers.controls.deleteControl(context, arguments);
+      case REGISTER -> ok(handlers.registrations.register(context, arguments));
+      case RENEW -> ok(handlers.registrations.renew(context, arguments));
+      case DEREGISTER -> ok(handlers.registrations.deregister(context, arguments));
+      case DRAIN -> ok(handlers.controls.drain(context, arguments));
+      case UNDRAIN -> ok(handlers.controls.undrain(context, arguments));
+      case WEIGHT -> ok(handlers.controls.weight(context, arguments));
+      case DELETE_CONTROL -> ok(handlers.controls.deleteControl(context, arguments));
     };
+  }
+
+  private Future<HttpReply> ok(Future<Buffer> json) {
+    return json.map(body -> reply(200, body));
   }
 
   /** Behind a proxy, the password in a request of the console is the proxy's. */

@@ -19,7 +19,8 @@ import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.web.Arguments;
-import io.vertx.core.buffer.Buffer;
+import io.mooring.registry.web.EncodingBuffer;
+import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import it.unimi.dsi.fastutil.longs.LongSet;
@@ -160,19 +161,20 @@ final class Lists {
   }
 
   /** Has no pages, since Prometheus knows none. */
-  Buffer prometheusTargets() {
+  List<byte[]> prometheusTargets(MemoryBudget budget) {
     Selection selection = instanceSelection(null);
-    Buffer groups = Buffer.buffer("[");
-    for (TreeCursor<Service> all = namedServices(); all.next(); ) {
-      ServiceName service = all.value().fullName();
-      selection.forEach(
-          all.value(),
-          instance ->
-              groups
-                  .appendString(groups.length() == 1 ? "" : ",")
-                  .appendBuffer(PrometheusTargets.groupOf(service, instance).toBuffer()));
+    try (EncodingBuffer groups = new EncodingBuffer(budget)) {
+      for (TreeCursor<Service> all = namedServices(); all.next(); ) {
+        ServiceName service = all.value().fullName();
+        selection.forEach(
+            all.value(),
+            instance ->
+                groups
+                    .append((groups.isEmpty() ? "[" : ",").getBytes(UTF_8))
+                    .append(PrometheusTargets.groupOf(service, instance).toBuffer().getBytes()));
+      }
+      return groups.append((groups.isEmpty() ? "[]\n" : "]\n").getBytes(UTF_8)).toParts();
     }
-    return groups.appendString("]");
   }
 
   private Selection instanceSelection(@Nullable LongSet leases) {
