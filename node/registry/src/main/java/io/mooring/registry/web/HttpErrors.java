@@ -18,6 +18,9 @@ public final class HttpErrors {
 
   /** Returns the status code of an error, for an API that has no rule of its own about it. */
   public static int status(WireError error) {
+    if (error == EtcdError.TOO_MANY_REQUESTS) {
+      return 429; // in etcd its code is UNKNOWN, which would look like a defect
+    }
     // etcd calls these invalid arguments, but a client must know to log in.
     boolean needsLogin =
         error == EtcdError.USER_EMPTY

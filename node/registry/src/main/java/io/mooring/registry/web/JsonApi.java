@@ -1,6 +1,7 @@
 package io.mooring.registry.web;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.net.gateway.JsonErrors;
@@ -85,9 +86,11 @@ public abstract class JsonApi implements WebApi {
     return status == 401 ? reply.with("WWW-Authenticate", "Bearer") : reply;
   }
 
-  /** Returns the status code of an error; by default that of the gateway. */
+  /** Returns the status code of an error; by default that of the gateway, except for overload. */
   protected int statusOf(WireError error) {
-    return JsonErrors.httpStatus(error.code());
+    return error == EtcdError.TOO_MANY_REQUESTS
+        ? HttpErrors.status(error)
+        : JsonErrors.httpStatus(error.code());
   }
 
   /** Returns the reply with a JSON text. */
