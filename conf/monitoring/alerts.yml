@@ -145,6 +145,14 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: {{ $value | humanize }} committed writes are not applied on {{ $labels.instance }}'
           description: 'The storage engine cannot keep up. New writes will be refused with "too many requests".'
+      # For hourly backups. A restart resets the metric, so "for" must exceed their interval.
+      - alert: MooringBackupOld
+        expr: time() - max by (job) (mooring_backup_last_timestamp_seconds{job=~".*(mooring|etcd).*"}) > 2 * 3600
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: no backup has been taken for hours'
+          description: 'Look at mooring-backup.service or the CronJob, or run mooring snapshot save DIRECTORY --keep 24 every hour.'
       - alert: MooringLeasesHeld
         expr: mooring_leases_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}

@@ -134,6 +134,22 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringRequestsFail", alertstate="firing", severity="critical", job="mooring", instance="a", grpc_service="KV", grpc_method="Put"}
             value: 1
+  - name: hourly backups come from one member, until they stop after three hours
+    interval: 1m
+    input_series:
+      - series: mooring_backup_last_timestamp_seconds{job="mooring", instance="a"}
+        values: 0x59 3600x59 7200x59 10800x300
+      - series: mooring_backup_last_timestamp_seconds{job="mooring", instance="b"}
+        values: 0x480
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 410m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 430m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringBackupOld", alertstate="firing", severity="warning", job="mooring"}
+            value: 1
   - name: many instances of a registry cannot renew their leases
     interval: 1m
     input_series:
