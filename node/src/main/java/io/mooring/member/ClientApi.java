@@ -14,6 +14,7 @@ import io.mooring.console.Assets;
 import io.mooring.console.ClusterParts;
 import io.mooring.console.Console;
 import io.mooring.console.DnsRoutes;
+import io.mooring.console.LastContacts;
 import io.mooring.console.MemberActivity;
 import io.mooring.console.MemberFigures;
 import io.mooring.console.ServiceWatchers;
@@ -100,6 +101,7 @@ final class ClientApi {
   private final @Nullable DnsServer dns;
   private final RegistryParts registry;
   private final Traffic traffic;
+  private final LastContacts contacts;
   private final Assets consoleFiles;
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
   private final List<LoopDelay> delays = new CopyOnWriteArrayList<>();
@@ -140,6 +142,8 @@ final class ClientApi {
         new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs(), activity::slow));
     this.traffic = new Traffic(serviceStats, grpcStats, () -> System.nanoTime() - startedNs);
     traffic.sampleOn(background.loop());
+    this.contacts = new LastContacts(consensus, consensus.links(), System::nanoTime);
+    contacts.sampleOn(background.loop());
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
     this.services = factory(memory, logins, serviceStats, auditLog);
@@ -217,7 +221,16 @@ final class ClientApi {
       DnsRoutes names = new DnsRoutes(dns, catalogue, access);
       new Console(
               new Console.Parts(
-                  loop, member, consensus, own, readers, traffic, clusterParts(), access, names),
+                  loop,
+                  member,
+                  consensus,
+                  own,
+                  readers,
+                  traffic,
+                  contacts,
+                  clusterParts(),
+                  access,
+                  names),
               registry.pipeline(loop, own),
               consoleFiles)
           .addTo(router);
@@ -274,7 +287,7 @@ final class ClientApi {
             core.network().meters(),
             new MemberFigures.Storage(
                 administration.capacity(),
-                core.disk()::freeBytes,
+                core.disk(),
                 storage.log().meter().fsyncNs(),
                 storage.engineEvents().writesNs()),
             hubs,

@@ -33,6 +33,7 @@ public final class Console {
       ServiceFactory.Services services,
       ReaderPool readers,
       Traffic traffic,
+      LastContacts contacts,
       ClusterParts cluster,
       CatalogueService catalogue,
       DnsRoutes dns) {

@@ -1,5 +1,6 @@
 package io.mooring.console;
 
+import io.mooring.admission.DiskSpace;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Dangers;
@@ -43,16 +44,9 @@ public record MemberFigures(
 
   static final String TOPIC = "figures";
 
-  /**
-   * The meters of log and engine.
-   *
-   * @param diskFreeBytes {@link Long#MAX_VALUE} if the file system does not say
-   */
+  /** The meters of disk, log and engine. */
   public record Storage(
-      StoreCapacity capacity,
-      LongSupplier diskFreeBytes,
-      Histogram logSyncsNs,
-      Histogram engineWritesNs) {}
+      StoreCapacity capacity, DiskSpace disk, Histogram logSyncsNs, Histogram engineWritesNs) {}
 
   /** Answers the inquiries for the figures. Like the metrics, they need no user. */
   void addTo(Inquiries inquiries) {
@@ -105,9 +99,12 @@ public record MemberFigures(
     if (quota != StoreCapacity.UNKNOWN) {
       figures.put("quota", quota).put("quotaUsed", storage.capacity.usedBytes(view));
     }
-    long free = storage.diskFreeBytes.getAsLong();
+    long free = storage.disk.freeBytes();
     if (free != Long.MAX_VALUE) {
-      figures.put("diskFree", free);
+      figures
+          .put("diskFree", free)
+          .put("diskSize", storage.disk.totalBytes())
+          .put("diskFull", storage.disk.isNearlyFull());
     }
   }
 

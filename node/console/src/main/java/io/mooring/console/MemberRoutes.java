@@ -106,7 +106,9 @@ final class MemberRoutes {
     /** Returns the member's state, and its figures if that is {@code up}. */
     JsonObject read() {
       if (!isConnected(memberId)) {
-        return new JsonObject().put("state", "down");
+        JsonObject down = new JsonObject().put("state", "down");
+        parts.contacts().sinceNs(memberId).ifPresent(ns -> down.put("downSeconds", ns / 1e9));
+        return down;
       }
       if (latest == null || loop.nowNs() - latestNs > MAX_AGE_NS) {
         return new JsonObject().put("state", "silent");
@@ -159,6 +161,7 @@ final class MemberRoutes {
     return new JsonObject()
         .put("clusterId", hex(parts.member().clusterId()))
         .put("leader", raft.leaderId() == 0 ? null : hex(raft.leaderId()))
+        .put("leaderlessSeconds", parts.consensus().leaderlessNs() / 1e9)
         .put("term", raft.term())
         .put("terms", new JsonArray(links.terms().stream().map(MemberRoutes::json).toList()))
         .put("alarms", alarms)

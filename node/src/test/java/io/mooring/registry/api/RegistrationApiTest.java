@@ -84,6 +84,8 @@ class RegistrationApiTest {
     api.call("POST renew", name + ",'status':'critical','reason':'disk full'}");
     assertThat(api.each("problems?namespace=quiet", "reason"))
         .containsExactly("a is down: disk full");
+    assertThat(api.each("problems?namespace=quiet", "since"))
+        .containsExactly(api.each("changes?namespace=quiet", "time").get(0));
     api.call("POST renew", name + "}");
     assertThat(api.each("instances?namespace=quiet", "status")).containsExactly("UP");
     assertThat(api.outcome("POST renew", name + ",'check':'other'}")).startsWith("404");
@@ -127,7 +129,7 @@ class RegistrationApiTest {
         .endsWith("09");
     api.rpc("lease/revoke", "{'ID':9}");
     assertThat(api.each("problems?namespace=leased", "reason"))
-        .containsExactly("the last instance, a, is gone with its lease");
+        .containsExactly("the last instance, a, has stopped: its lease has ended");
   }
 
   @Test

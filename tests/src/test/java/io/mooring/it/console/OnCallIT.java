@@ -39,6 +39,7 @@ class OnCallIT {
       api.delete("/microservices/app-77/a");
       browser.awaitText(".verdict", "Needs attention", "2 services are not well");
       browser.awaitText(".problems li:first-child", "zulu", "0 of 1 up", "z is down: " + MARKUP);
+      browser.awaitText(".problems li:first-child", "· since ");
       browser.awaitText(".problems li:last-child", "app-77", "Vanished at", "was removed");
       browser.checkAccessibility();
 
@@ -65,8 +66,53 @@ class OnCallIT {
       assertThat((Long) seconds)
           .as("the charts, as they are first drawn")
           .isGreaterThanOrEqualTo(9);
+
+      browser.open(cluster.endpoints(), "services");
+      browser.awaitText(".timeline li.tone-bad:nth-child(2)", "is down: " + MARKUP);
+
+      browser.open(cluster.endpoints(), "overview");
+      cluster.member(0).fillDisk();
+      browser.awaitText("main", "Refusing writes", "Its disk has 24", "Remove other files");
       browser.visit("about:blank");
     }
+  }
+
+  @Test
+  void aUserOfOneNamespaceStartsInIt(Browser browser) {
+    try (ConsoleCluster cluster = ConsoleCluster.start(1)) {
+      cluster.put("/namespaces/shop/services/cart/c", "{\"Addr\":\"h:1\"}");
+      cluster.enableAuth("/namespaces/shop/");
+      browser.allowFailedRequests();
+      browser.open(cluster.url(0), "overview");
+      browser.logIn("ann");
+      browser.awaitText(".tiles", "cart");
+      assertThat(browser.script("return location.hash")).isEqualTo("#/overview?namespace=shop");
+      browser.visit("about:blank");
+    }
+  }
+
+  @Test
+  void anOldValueReturnsUnlessTheKeyHasChangedOrHadALease(Browser browser, ConsoleCluster cluster) {
+    cluster.put("/undo/plain", "good");
+    cluster.put("/undo/plain", "bad");
+    browser.open(cluster.url(0), "keys?key=/undo/plain");
+    browser.press("History");
+    browser.click(".history li:nth-child(2) button");
+    browser.press("Restore");
+    browser.awaitText("dialog .diff", "good", "bad");
+    cluster.put("/undo/plain", "newer");
+    browser.click("dialog .primary");
+    browser.awaitText("body", "someone else has just changed this key");
+    browser.awaitText(".history .present", "newer");
+
+    cluster.put("/undo/leased", "an instance", cluster.grant(600));
+    cluster.put("/undo/leased", "by hand");
+    browser.open(cluster.url(0), "keys?key=/undo/leased");
+    browser.press("History");
+    browser.click(".history li:nth-child(2) button");
+    browser.press("Restore");
+    browser.awaitText("body", "Not restored: a key with a lease");
+    browser.awaitText(".history .present", "by hand");
   }
 
   @Test
@@ -114,6 +160,7 @@ class OnCallIT {
     browser.type("textarea", "a: 2\nb: [3\nc: 4");
     browser.press("Save");
     browser.awaitText(".editor-notes", "Not saved", "line 3");
+    browser.awaitText(".caret", "Line 3, column 5");
     browser.type("textarea", "a: 2");
     browser.press("Save");
     browser.awaitText(".toast", "Saved");

@@ -60,6 +60,37 @@ class OverviewIT {
   }
 
   @Test
+  void theAdviceBeginsWithWhatTakesTheSpace(Browser browser, ConsoleCluster cluster) {
+    browser.open(cluster.url(0), "overview");
+    Object found =
+        browser.script(
+            """
+            const {findings} = await import('./pages/overview/health.js');
+            const {render} = await import('lit');
+            const MiB = 1024 ** 2;
+            const judge = (figures, alarms = []) => findings({alarms, members: [{id: 'a', name: 'm',
+                leader: true, reachable: true, state: 'up', diskFull: false, diskSize: 2048 * MiB,
+                quota: 512 * MiB, quotaUsed: 39, dbSize: MiB, ...figures}]}).map(finding => {
+              const text = document.createElement('p');
+              render(finding.advice, text);
+              return `${finding.title}. ${text.textContent}`.replaceAll(/\\s+/g, ' ');
+            })[0] ?? '';
+            return [
+              judge({diskFree: 231 * MiB}),
+              judge({diskFree: 231 * MiB, dbSize: 1500 * MiB}),
+              judge({diskFree: 900 * MiB, quotaUsed: 512 * MiB}, [{member: 'a', type: 'NOSPACE'}]),
+              judge({diskFree: 100_000 * MiB, diskSize: 1_000_000 * MiB})];
+            """);
+    List<String> advice = ((List<?>) found).stream().map(String::valueOf).toList();
+    assertThat(advice.get(0))
+        .contains("m is running out of disk space", "231 MiB of 2 GiB free", "Remove other files")
+        .doesNotContain("delete keys");
+    assertThat(advice.get(1)).contains("Enlarge the disk, or delete keys");
+    assertThat(advice.get(2)).contains("512 MiB of its quota", "mooring compact");
+    assertThat(advice.get(3)).isEmpty();
+  }
+
+  @Test
   void itReportsAnAlarmAKilledLeaderAndTheLossOfItsOwnMember(Browser browser) {
     browser.allowFailedRequests();
     try (ConsoleCluster cluster = ConsoleCluster.start(3)) {
@@ -89,10 +120,10 @@ class OverviewIT {
       cluster.kill(next);
       browser.awaitText(".verdict", "Needs attention", "2 of 3 voting members up", "leads in term");
       browser.awaitText(MEMBERS, "Unreachable", "Leader");
-      browser.awaitText("main", "mooring member remove");
+      browser.awaitText("main", "is unreachable since ", "mooring member remove");
 
       cluster.kill((next + 2) % 3);
-      browser.awaitText("main", "Unavailable", "There is no leader", "a leader needs 2");
+      browser.awaitText("main", "Unavailable", "There is no leader, since ", "a leader needs 2");
       browser.awaitText("main", "is unreachable", "--force-new-cluster");
       assertThat(browser.text("main")).doesNotContain("member remove");
     }

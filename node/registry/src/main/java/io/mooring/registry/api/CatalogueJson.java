@@ -16,6 +16,7 @@ import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Skipped;
 import io.mooring.catalogue.Status;
+import io.mooring.catalogue.StatusTimes;
 import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.config.catalogue.Layout;
@@ -27,6 +28,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -103,10 +105,15 @@ final class CatalogueJson {
         .put("reason", check.reason());
   }
 
-  JsonObject problem(Problem problem) {
+  JsonObject problem(Problem problem, StatusTimes times) {
+    OptionalLong since =
+        problem.kind() == Problem.Kind.VANISHED
+            ? OptionalLong.of(problem.unixMs())
+            : times.unixMs(problem.service(), problem.example());
     return service(problem.service().name(), problem.tally())
         .put("problem", problem.kind().text())
         .put("reason", reason(problem))
+        .put("since", since.isEmpty() ? null : Instant.ofEpochMilli(since.getAsLong()).toString())
         .put(
             "time",
             problem.unixMs() == 0 ? null : Instant.ofEpochMilli(problem.unixMs()).toString());
@@ -119,7 +126,7 @@ final class CatalogueJson {
           instance.leaseId() != 0 && reader.view().leases().get(instance.leaseId()) == null;
       return "the last instance, "
           + instance.id()
-          + (ended ? ", is gone with its lease" : ", was removed");
+          + (ended ? ", has stopped: its lease has ended" : ", was removed");
     }
     Control control = instance.control();
     String cause =

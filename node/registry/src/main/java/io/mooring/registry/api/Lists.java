@@ -15,6 +15,7 @@ import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Skipped;
 import io.mooring.catalogue.Status;
+import io.mooring.catalogue.StatusTimes;
 import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.machine.mvcc.KeyRange;
@@ -151,13 +152,14 @@ final class Lists {
         Problem.allOf(view, Selection.of(reader::mayRead), nowMs).stream()
             .filter(problem -> problem.service().namespace().equals(namespace))
             .toList();
-    CatalogueJson json = new CatalogueJson(reader);
-    return CatalogueJson.header(view)
-        .put("total", problems.size())
-        .put(
-            "problems",
-            new JsonArray(
-                problems.stream().limit(Page.limit(arguments)).map(json::problem).toList()));
+    List<Problem> page = problems.stream().limit(Page.limit(arguments)).toList();
+    JsonArray listed = new JsonArray();
+    if (!page.isEmpty()) {
+      CatalogueJson json = new CatalogueJson(reader);
+      StatusTimes times = new StatusTimes(view.history());
+      page.forEach(problem -> listed.add(json.problem(problem, times)));
+    }
+    return CatalogueJson.header(view).put("total", problems.size()).put("problems", listed);
   }
 
   /** Has no pages, since Prometheus knows none. */

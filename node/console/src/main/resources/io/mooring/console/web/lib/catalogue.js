@@ -11,6 +11,7 @@ export const API = '/catalogue/v1/';
  * @property {'unavailable' | 'vanished' | 'degraded'} problem
  * @property {string} reason
  * @property {string | null} time when it vanished
+ * @property {string | null} since when the instance of the reason got its status, if the member remembers
  * @property {number} instances
  * @property {number} up
  */

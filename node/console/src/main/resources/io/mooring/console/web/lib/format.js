@@ -4,6 +4,8 @@ const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
 const digits = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 const time = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' });
+const minute = new Intl.DateTimeFormat('en', { timeStyle: 'short', hourCycle: 'h23' });
+const day = new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric' });
 
 /**
  * Such as 1,234,567.
@@ -69,6 +71,17 @@ export function latency(seconds) {
  */
 export function clock(ms) {
   return time.format(ms);
+}
+
+/**
+ * Such as "since 14:05 (3 min 5 s)", with the date unless it is today's.
+ *
+ * @param {number} seconds how long ago
+ */
+export function since(seconds) {
+  const then = new Date(Date.now() - seconds * 1000);
+  const date = then.toDateString() === new Date().toDateString() ? '' : `${day.format(then)}, `;
+  return `since ${date}${minute.format(then)} (${duration(seconds)})`;
 }
 
 /**

@@ -8,6 +8,7 @@ import { session } from '../lib/session.js';
 import '../ui/chart.js';
 import { icon } from '../ui/icons.js';
 import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
+import { lagOf } from './cluster/model.js';
 import { LAGGING, findings, nameOf, quorum } from './overview/health.js';
 import { History } from './overview/traffic.js';
 import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
@@ -135,7 +136,7 @@ class OverviewPage extends Page {
       return empty(
         'services',
         session.root ? 'No services yet' : 'No services that you may read',
-        'Instances appear here when they register, with the Java client or with a framework such as Kratos or Dubbo.',
+        'Instances appear here when they register, with the Spring Boot starter, the Java client, a client of Eureka or Consul, or another framework.',
       );
     }
     return html`${incomplete ? notice('warn', 'The catalogue is incomplete', 'Some instances are missing here.') : nothing}
@@ -225,7 +226,7 @@ function members(cluster) {
       {
         title: 'Lag',
         numeric: true,
-        cell: (member) => known(member.lag, (lag) => (lag >= LAGGING ? badge(count(lag), 'warn') : count(lag))),
+        cell: (member) => known(lagOf(member), (lag) => (lag >= LAGGING ? badge(count(lag), 'warn') : count(lag))),
       },
       { title: 'Size', numeric: true, cell: (member) => known(member.dbSize, size) },
       {

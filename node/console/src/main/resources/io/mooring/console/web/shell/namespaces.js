@@ -5,6 +5,7 @@ import { API } from '../lib/catalogue.js';
 import { Element } from '../lib/element.js';
 import { plural } from '../lib/format.js';
 import { current, namespace, navigate } from '../lib/router.js';
+import { session } from '../lib/session.js';
 import { ask } from '../ui/form.js';
 
 const REFRESH_MS = 3000;
@@ -29,6 +30,9 @@ class Namespaces extends Element {
     this.poll(REFRESH_MS, async () => {
       // The pages tell of a failure.
       const answer = await request('GET', `${API}namespaces`, { signal }).catch(() => null);
+      if (answer && !this.known) {
+        leaveForeignDefault(answer.namespaces);
+      }
       this.known = answer?.namespaces ?? this.known;
     });
   }
@@ -70,6 +74,19 @@ class Namespaces extends Element {
       submit: ({ name }) => open(name),
     });
     this.requestUpdate();
+  }
+}
+
+/**
+ * Opens the first namespace of a user who sees nothing in the default one, which would look healthy.
+ *
+ * @param {{name: string}[]} visible
+ */
+function leaveForeignDefault(visible) {
+  const { page, params } = current();
+  if (!session.root && !params.has('namespace') && visible.length > 0 && visible.every(({ name }) => name !== 'default')) {
+    params.set('namespace', visible[0].name);
+    navigate(page, params, { replace: true });
   }
 }
 

@@ -18,6 +18,9 @@ function meanOf({ counts, seconds }) {
   return mean({ count: counts.reduce((sum, more) => sum + more, 0), seconds });
 }
 
+/** Figures above this share of the largest one count as equal. */
+const SIMILAR = 0.8;
+
 /** @type {[string, Figure[]][]} */
 const GROUPS = [
   [
@@ -29,6 +32,7 @@ const GROUPS = [
       { title: 'In use', hint: 'The rest is free for reuse', value: (m) => m.dbSizeInUse, format: size },
       { title: 'Heap', hint: 'Caches and unwritten data', value: (m) => m.engineHeap, format: size },
       { title: 'Limit', hint: 'The quota, or what the disk permits', value: (m) => m.quota, format: size },
+      { title: 'Disk free', hint: 'Other files count, too', value: (m) => m.diskFree, format: size },
     ],
   ],
   [
@@ -60,7 +64,7 @@ export function enginesCard(cluster, selected) {
   const absent = cluster.members.filter((member) => member.state !== 'up');
   const hint = absent.length
     ? `No figures from ${absent.map((member) => member.name || member.id).join(', ')}`
-    : 'The bars compare the members within a row';
+    : 'Bars compare the members where they differ';
   return card(
     { title: 'Engines side by side', hint, flush: true },
     html`<div class="table engines" role="group" aria-label="Figures of the engines" tabindex="0">
@@ -98,6 +102,8 @@ export function enginesCard(cluster, selected) {
 function row(figure, members) {
   const values = members.map(figure.value);
   const largest = Math.max(...values.map((value) => value ?? 0));
+  // Bars of equal figures would all be full, and look like a limit that is reached.
+  const differ = values.some((value) => value !== undefined && value < SIMILAR * largest);
   return html`<tr>
     <th scope="row">${figure.title} <span class="muted">${figure.hint}</span></th>
     ${values.map((value) =>
@@ -106,9 +112,9 @@ function row(figure, members) {
         : html`<td>
             <div class="figure">
               <span class="num">${figure.format(value)}</span>
-              ${members.length > 1
+              ${differ
                 ? html`<span class="meter tone-accent" aria-hidden="true"
-                    ><span .style=${`width:${largest ? (100 * value) / largest : 0}%`}></span
+                    ><span .style=${`width:${(100 * value) / largest}%`}></span
                   ></span>`
                 : nothing}
             </div>

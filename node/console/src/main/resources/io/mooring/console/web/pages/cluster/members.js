@@ -4,7 +4,7 @@ import { count, duration, latency, plural, size } from '../../lib/format.js';
 import { href } from '../../lib/router.js';
 import { icon } from '../../ui/icons.js';
 import { badge, facts } from '../../ui/parts.js';
-import { answering, mean } from './model.js';
+import { answering, downSince, lagOf, mean } from './model.js';
 
 /** @import { Cluster, Member, UpMember } from './model.js' */
 
@@ -83,6 +83,7 @@ function memberCard(cluster, member, options) {
     ${facts([
       ['Id', html`<span class="mono">${member.id}</span>`],
       addresses(member),
+      ...absence(cluster, member),
       ...lag(member),
       ...(member.state === 'up' ? figures(cluster, member) : []),
     ])}
@@ -103,14 +104,21 @@ function addresses(member) {
 }
 
 /**
+ * @param {Cluster} cluster
+ * @param {Member} member
+ * @returns {Fact[]}
+ */
+function absence(cluster, member) {
+  return member.state === 'down' && member.name ? [['Down', downSince(member, cluster.members)]] : [];
+}
+
+/**
  * @param {Member} member
  * @returns {Fact[]}
  */
 function lag(member) {
-  if (member.lag === undefined) {
-    return [];
-  }
-  return [['Lag', plural(member.lag, 'entry', 'entries')]];
+  const entries = lagOf(member);
+  return entries === undefined ? [] : [['Lag', plural(entries, 'entry', 'entries')]];
 }
 
 /**

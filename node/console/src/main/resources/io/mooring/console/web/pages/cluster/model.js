@@ -1,6 +1,6 @@
 // What the routes `members` and `members/activity` answer.
 
-import { duration } from '../../lib/format.js';
+import { duration, since } from '../../lib/format.js';
 
 /** @typedef {{count: number, seconds: number}} Durations The number and the sum since the start. */
 
@@ -14,6 +14,7 @@ import { duration } from '../../lib/format.js';
  * @property {string[]} clientUrls
  * @property {string[]} peerUrls
  * @property {number} [lag]
+ * @property {number} [downSeconds] Absent if the page's member has not reached it since its start.
  */
 
 /**
@@ -105,6 +106,29 @@ export function answering(cluster) {
 /** @param {Durations | undefined} durations */
 export function mean(durations) {
   return durations?.count ? durations.seconds / durations.count : undefined;
+}
+
+/**
+ * Since when the page's member has not reached another.
+ *
+ * @param {{downSeconds?: number}} member
+ * @param {{self: boolean, name: string, uptimeSeconds?: number}[]} members
+ */
+export function downSince({ downSeconds }, members) {
+  if (downSeconds !== undefined) {
+    return since(downSeconds);
+  }
+  const own = members.find((member) => member.self);
+  return own?.uptimeSeconds === undefined ? '' : `at least ${since(own.uptimeSeconds)}, when ${own.name} started`;
+}
+
+/**
+ * The lag of a member. That of one which is down stays 0 until the next write, which would reassure.
+ *
+ * @param {{state: string, lag?: number}} member
+ */
+export function lagOf({ state, lag }) {
+  return state === 'down' && lag === 0 ? undefined : lag;
 }
 
 /** @param {number} seconds */

@@ -46,6 +46,7 @@ class Editor extends Element {
     problem: { state: true },
     conflict: { state: true },
     busy: { state: true },
+    caret: { state: true },
   };
 
   /** @type {Draft} */
@@ -61,6 +62,8 @@ class Editor extends Element {
     /** @type {{theirs: Entry | null, view: unknown} | null} */
     this.conflict = null;
     this.busy = false;
+    /** Where the caret is, since errors name a line and a column. */
+    this.caret = '';
   }
 
   willUpdate() {
@@ -93,11 +96,13 @@ class Editor extends Element {
       <div class="spread">
         ${segmented('Format', FORMATS, format, (to) => this.#convert(/** @type {Format} */ (to)))}
         <div class="row">
+          <span class="muted num caret">${this.caret}</span>
           ${crlf ? html`<span class="muted">Line ends stay CRLF</span>` : nothing}
           ${format === 'json' ? html`<button type="button" class="small" @click=${this.#indent}>Indent</button>` : nothing}
         </div>
       </div>
-      <textarea class="mono" aria-label="Value" autocapitalize="off" spellcheck="false" .value=${live(text)} @input=${this.#type}></textarea>
+      <textarea class="mono" aria-label="Value" autocapitalize="off" spellcheck="false" .value=${live(text)} @input=${this.#type}
+        @keyup=${this.#locate} @pointerup=${this.#locate}></textarea>
       <div class="stack editor-notes" aria-live="polite" tabindex="-1">
         ${this.problem ? notice('bad', this.problem) : nothing}
         ${this.conflict
@@ -138,6 +143,13 @@ class Editor extends Element {
   /** @param {Event} event */
   #type(event) {
     this.#edit({ text: /** @type {HTMLTextAreaElement} */ (event.target).value });
+  }
+
+  /** @param {Event} event */
+  #locate(event) {
+    const { value, selectionStart } = /** @type {HTMLTextAreaElement} */ (event.target);
+    const lines = value.slice(0, selectionStart).split('\n');
+    this.caret = `Line ${lines.length}, column ${lines[lines.length - 1].length + 1}`;
   }
 
   /** @param {Event} event */

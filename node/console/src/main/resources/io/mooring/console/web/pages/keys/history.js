@@ -32,13 +32,18 @@ export function changeBadge(change) {
 
 /**
  * Writes an old value as a new version, after showing what that changes. Returns whether it has.
+ * As `mooring revert`, it skips a key with a lease, or a dead instance or lock would return for good.
  * @param {string} key
  * @param {import('./store.js').Entry} old
  */
 export async function restore(key, old) {
   try {
     const current = await read(key, {});
-    const effect = current ? 'The present value stays in the history.' : 'The key is created again, without a lease.';
+    if (old.lease !== '0' || (current && current.lease !== '0')) {
+      toast('Not restored: a key with a lease belongs to the program that holds the lease', 'warn');
+      return false;
+    }
+    const effect = current ? 'The present value stays in the history.' : 'The key is created again.';
     const body = html`<div class="stack">
       <p>${keyView(key, 200)} gets its value of revision ${old.modified}. ${effect}</p>
       ${diff(current?.value ?? NO_BYTES, old.value)}

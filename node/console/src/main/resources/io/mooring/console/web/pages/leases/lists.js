@@ -105,7 +105,7 @@ class LeaseLists extends Element {
   /** @param {Queues} queues */
   #queues(queues) {
     if (queues.rows.length === 0) {
-      return empty('lock', 'No locks or elections', html`Take one with <code>etcdctl lock /locks/example</code>, and it appears here.`);
+      return empty('lock', 'No locks or elections', 'One appears here as soon as a client takes a lock or campaigns.');
     }
     const ambiguous = queues.rows.some((queue) => queue.requests.some((request) => /.\/[1-9]\d*\/[^/]+$/s.test(atob(request.key))));
     return html`<ul class="queues">

@@ -1,7 +1,8 @@
 // Judges a cluster: what is wrong with it, and what to do about that.
 
 import { html } from 'lit';
-import { count, plural, size } from '../../lib/format.js';
+import { count, plural, since, size } from '../../lib/format.js';
+import { downSince } from '../cluster/model.js';
 import { dangers } from './dangers.js';
 
 /**
@@ -14,6 +15,7 @@ import { dangers } from './dangers.js';
  * @property {boolean} reachable
  * @property {'up' | 'down' | 'silent' | 'older'} state
  * @property {number} [lag]
+ * @property {number} [downSeconds] absent if the page's member has not reached it since its start
  * @property {string} [engine]
  * @property {number} [revision]
  * @property {number} [keys]
@@ -21,18 +23,25 @@ import { dangers } from './dangers.js';
  * @property {number} [dbSize]
  * @property {number} [quota]
  * @property {number} [quotaUsed]
+ * @property {number} [diskFree]
+ * @property {number} [diskSize]
+ * @property {boolean} [diskFull] whether so little is free that writes are refused
  * @property {number} [uptimeSeconds]
  * @property {boolean} [receivingSnapshot]
  * @property {import('./dangers.js').Danger[]} [dangers]
  * @property {import('./traffic.js').Traffic} [traffic]
  */
 
-/** @typedef {{term: number, members: Member[], alarms: {member: string, type: string}[]}} Cluster */
+/** @typedef {{term: number, leaderlessSeconds: number, members: Member[], alarms: {member: string, type: string}[]}} Cluster */
 /** @typedef {{tone: 'warn' | 'bad', title: string, advice: unknown}} Finding */
 
 /** Entries; a busy member that keeps up has fewer on their way. */
 export const LAGGING = 5000;
 const NEARLY_FULL = 0.8;
+
+/** A disk is nearly full when less than both is free, as for the alert MooringDiskNearlyFull. */
+const DISK_FREE_SHARE = 0.15;
+const DISK_FREE_BYTES = 10 * 1024 ** 3;
 
 /** @param {Member} member */
 export function nameOf(member) {
@@ -45,18 +54,18 @@ export function nameOf(member) {
  * @param {Cluster} cluster
  * @returns {Finding[]}
  */
-export function findings({ members, alarms }) {
+export function findings({ members, alarms, leaderlessSeconds }) {
   /** @type {Finding[]} */
   const found = alarms.map(({ member, type }) => {
     const raiser = members.find(({ id }) => id === member);
-    return alarm(type, raiser ? nameOf(raiser) : member);
+    return alarm(type, raiser ? nameOf(raiser) : member, raiser);
   });
   const { voters, up, spare } = quorum(members);
   const hasLeader = members.some((member) => member.leader);
   if (!hasLeader) {
     found.unshift({
       tone: 'bad',
-      title: 'There is no leader',
+      title: `There is no leader, ${since(leaderlessSeconds)}`,
       advice:
         spare < 0
           ? html`This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${up - spare}.
@@ -66,7 +75,7 @@ export function findings({ members, alarms }) {
           : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
     });
   }
-  return [...found, ...members.flatMap((member) => trouble(member, hasLeader && spare >= 0)), ...dangers({ members })];
+  return [...found, ...members.flatMap((member) => trouble(member, members, hasLeader && spare >= 0)), ...dangers({ members })];
 }
 
 /**
@@ -83,16 +92,15 @@ export function quorum(members) {
 /**
  * @param {string} type
  * @param {string} name of the member that has raised it
+ * @param {Member | undefined} raiser
  * @returns {Finding}
  */
-function alarm(type, name) {
+function alarm(type, name, raiser) {
   return type === 'NOSPACE'
     ? {
         tone: 'bad',
         title: `Alarm NOSPACE: ${name} is out of space`,
-        advice: html`Writes that need space are refused. Delete keys and run <code>mooring compact current</code>,
-          make room on the disk, or restart the members with a larger
-          <code>--quota-backend-bytes</code>. The log of ${name} says whether the quota or the disk is full.`,
+        advice: html`Writes that need space are refused. ${spaceAdvice(name, raiser)}`,
       }
     : {
         tone: 'bad',
@@ -102,18 +110,55 @@ function alarm(type, name) {
 }
 
 /**
+ * Says what is full, and how to get space.
+ *
+ * @param {string} name
+ * @param {Member | undefined} member
+ */
+function spaceAdvice(name, member) {
+  if (member?.diskFull) {
+    return diskAdvice(member);
+  }
+  const shrink = html`Delete keys and run <code>mooring compact current</code>, or restart the members with a larger
+    <code>--quota-backend-bytes</code>.`;
+  if (member?.diskFull === false && member.quota) {
+    return html`It has used ${size(member.quotaUsed ?? 0)} of its quota of ${size(member.quota)}. ${shrink}`;
+  }
+  return html`The log of ${name} says whether its disk or its quota is full. If it is the quota: ${shrink}`;
+}
+
+/**
+ * Begins with what takes most of the disk: the store, or other files.
+ *
  * @param {Member} member
+ */
+function diskAdvice({ diskFree = 0, diskSize = 0, dbSize = 0 }) {
+  const figures = `Its disk has ${size(diskFree)} of ${size(diskSize)} free, and the store takes ${size(dbSize)}.`;
+  return dbSize > (diskSize - diskFree) / 2
+    ? html`${figures} Enlarge the disk, or delete keys and run <code>mooring compact current</code>.`
+    : `${figures} Remove other files from the disk, such as logs and backups, or enlarge it.`;
+}
+
+/** @param {Member} member */
+function isDiskNearlyFull({ diskFree = Infinity, diskSize = 0 }) {
+  return diskFree < Math.min(DISK_FREE_SHARE * diskSize, DISK_FREE_BYTES);
+}
+
+/**
+ * @param {Member} member
+ * @param {Member[]} members
  * @param {boolean} hasQuorum whether the cluster can change its membership
  * @returns {Finding[]}
  */
-function trouble(member, hasQuorum) {
+function trouble(member, members, hasQuorum) {
   const { lag = 0, quota = 0, quotaUsed = 0 } = member;
   /** @type {(title: string, advice: unknown) => Finding[]} */
   const warn = (title, advice) => [{ tone: 'warn', title: `${nameOf(member)} ${title}`, advice }];
   if (!member.reachable) {
-    const replace = html`If it is gone for good, run <code>mooring member remove ${member.id}</code> and add a new member.`;
+    const replace = html`If its disk is lost, start it with an empty one: with <code>--initial-cluster-state auto</code> it
+      replaces itself. Otherwise run <code>mooring member remove ${member.id}</code> and add a new member.`;
     return member.name
-      ? warn('is unreachable', html`Start it, or repair the network to it. ${hasQuorum ? replace : ''}`)
+      ? warn(`is unreachable ${downSince(member, members)}`, html`Start it, or repair the network to it. ${hasQuorum ? replace : ''}`)
       : warn('was added, but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);
   }
   if (member.state === 'silent') {
@@ -127,7 +172,11 @@ function trouble(member, hasQuorum) {
         : 'If the lag does not fall, its disk or its network is too slow for these writes.',
     );
   }
-  if (quota > 0 && quotaUsed >= NEARLY_FULL * quota) {
+  // The alarm tells of a voter's disk that is full.
+  if (isDiskNearlyFull(member) && (member.learner || !member.diskFull)) {
+    return warn('is running out of disk space', html`${diskAdvice(member)} A full disk makes all members refuse writes.`);
+  }
+  if (quota > 0 && quotaUsed >= NEARLY_FULL * quota && !member.diskFull) {
     return warn(
       `has used ${count((100 * quotaUsed) / quota)} % of its quota`,
       `At ${size(quota)} writes are refused. Delete keys and compact the history, or raise the quota.`,

@@ -6,7 +6,7 @@ import { href } from '../../lib/router.js';
 import '../../ui/countdown.js';
 import { icon } from '../../ui/icons.js';
 import { badge, card, copyButton, empty, loading, searchBox, segmented, table } from '../../ui/parts.js';
-import { frameworkName, serviceLink, statusBadge, STATUSES } from './labels.js';
+import { frameworkName, serviceLink, statusBadge, statusReason, STATUSES } from './labels.js';
 
 /** @import { Filter, Instance, Instances } from './model.js' */
 
@@ -155,11 +155,9 @@ function identity({ service, id, key, address, endpoints, framework, via, versio
 }
 
 /** @param {Instance} instance */
-function status({ status, control, checks }) {
-  const failing = checks.filter((check) => check.status !== 'passing').map((check) => check.reason);
-  const note = control?.drain ? [control.reason, control.by && `by ${control.by}`] : failing;
-  return html`${statusBadge(status)}
-    <div class="muted note">${note.filter(Boolean).join(', ')}</div>`;
+function status(instance) {
+  return html`${statusBadge(instance.status)}
+    <div class="muted note">${statusReason(instance)}</div>`;
 }
 
 /**

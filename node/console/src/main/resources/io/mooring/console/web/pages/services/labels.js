@@ -2,7 +2,7 @@ import { href } from '../../lib/router.js';
 import { badge } from '../../ui/parts.js';
 import { query } from './model.js';
 
-/** @import { Filter, Status } from './model.js' */
+/** @import { Filter, Instance, Status } from './model.js' */
 
 /** @type {Record<string, string>} */
 const FRAMEWORKS = {
@@ -34,6 +34,17 @@ export function frameworkName(framework) {
 /** @param {Status} status */
 export function statusBadge(status) {
   return badge(...STATUSES[status]);
+}
+
+/**
+ * Why an instance is drained, or what its checks report that do not pass.
+ *
+ * @param {Instance} instance
+ */
+export function statusReason({ control, checks }) {
+  const failing = checks.filter((check) => check.status !== 'passing').map((check) => check.reason);
+  const parts = control?.drain ? [control.reason, control.by && `by ${control.by}`] : failing;
+  return parts.filter(Boolean).join(', ');
 }
 
 /**

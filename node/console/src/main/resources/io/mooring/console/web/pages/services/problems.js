@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit';
-import { clock, count } from '../../lib/format.js';
+import { clock, count, since } from '../../lib/format.js';
 import { badge, card } from '../../ui/parts.js';
 import { serviceLink } from './labels.js';
 
@@ -25,12 +25,20 @@ export function problemsCard(list) {
           html`<li>
             <a class="truncate" href=${serviceLink(each.name)} title=${each.name}>${each.name}</a>
             ${state(each)}
-            <span class="muted">${each.reason}</span>
+            <span class="muted">${each.reason}${age(each)}</span>
           </li>`,
       )}
       ${more > 0 ? html`<li class="muted">and ${count(more)} more</li>` : nothing}
     </ul>`,
   );
+}
+
+/** @param {Problem} problem */
+function age({ problem, since: time }) {
+  if (problem === 'vanished') {
+    return '';
+  }
+  return time ? ` · ${since((Date.now() - Date.parse(time)) / 1000)}` : ' · for longer than this member remembers';
 }
 
 /** @param {Problem} problem */

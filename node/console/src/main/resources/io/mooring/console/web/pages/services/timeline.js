@@ -4,16 +4,21 @@ import { Element } from '../../lib/element.js';
 import { clock } from '../../lib/format.js';
 import { icon } from '../../ui/icons.js';
 import { card } from '../../ui/parts.js';
-import { serviceLink, STATUSES } from './labels.js';
+import { serviceLink, statusReason, STATUSES } from './labels.js';
 import { changeKey } from './live.js';
 
-/** @import { Change } from './model.js' */
+/** @import { Change, Instance } from './model.js' */
 
 const MARKS = /** @type {const} */ ({
   arrived: ['arrow-up', 'ok'],
   left: ['arrow-down', 'bad'],
   changed: ['refresh', 'info'],
 });
+
+const STATUS_ICONS = /** @type {const} */ ({ UP: 'check', STARTING: 'clock', DOWN: 'warning', DRAINED: 'pause' });
+
+/** The fields whose change is named. @type {(keyof Instance)[]} */
+const FIELDS = ['endpoints', 'version', 'weight', 'metadata', 'checks'];
 
 /** The latest arrivals, departures and changes. It can be paused, to read it during a storm. */
 class Timeline extends Element {
@@ -53,8 +58,9 @@ class Timeline extends Element {
 
   /** @param {Change} change */
   #entry(change) {
-    const { instance, time, type } = change;
-    const [symbol, tone] = MARKS[type];
+    const { instance, previous, time, type } = change;
+    const newStatus = type === 'changed' && previous?.status !== instance.status;
+    const [symbol, tone] = newStatus ? [STATUS_ICONS[instance.status], STATUSES[instance.status][1]] : MARKS[type];
     return html`<li class="tone-${tone}">
       <time class="muted num" datetime=${time} title=${time}>${clock(Date.parse(time))}</time>
       <span class="mark">${icon(symbol)}</span>
@@ -76,9 +82,14 @@ function describe({ type, instance, previous }) {
     return type === 'arrived' && instance.status !== 'UP' ? `arrived, ${status}` : type;
   }
   if (previous?.status !== instance.status) {
-    return `is ${status}`;
+    const reason = instance.status === 'UP' ? '' : statusReason(instance);
+    return reason ? `is ${status}: ${reason}` : `is ${status}`;
   }
-  return previous.lease?.id === instance.lease?.id ? 'changed' : 'has a new lease';
+  if (previous.lease?.id !== instance.lease?.id) {
+    return 'has a new lease';
+  }
+  const fields = FIELDS.filter((field) => JSON.stringify(previous[field]) !== JSON.stringify(instance[field]));
+  return fields.length ? `changed its ${fields.join(', ')}` : 'changed';
 }
 
 customElements.define('mc-timeline', Timeline);
