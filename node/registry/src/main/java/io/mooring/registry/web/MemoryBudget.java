@@ -7,7 +7,6 @@ import io.mooring.base.Resources;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Limits the heap that the requests of all {@link WebApi APIs} hold, on all loops of a member
@@ -55,7 +54,7 @@ public final class MemoryBudget {
   private final BoundedCache cache;
 
   // Guarded by this.
-  private final Map<byte[], SharedPart> sharedParts = new IdentityHashMap<>();
+  private final IdentityHashMap<byte[], SharedPart> sharedParts = new IdentityHashMap<>();
   private long smallBytes;
   private long largeBytes;
   private long refusals;

@@ -1,0 +1,91 @@
+package io.mooring.registry.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.api.testing.Covers;
+import io.vertx.core.buffer.Buffer;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Of 16 MiB, small requests have 2, large ones 6, and the cache 8. */
+@Covers("G7")
+class MemoryBudgetTest {
+
+  private static final int KIB = 1 << 10;
+  private static final int MIB = 1 << 20;
+
+  private final MemoryBudget budget = new MemoryBudget(16 * MIB);
+
+  @Test
+  void largeRequestsLeaveMemoryForSmallOnes() {
+    MemoryBudget.Account large = budget.open();
+    assertThat(large.tryReserve(6 * MIB)).isTrue();
+    assertThat(budget.open().tryReserve(MIB)).isFalse();
+    assertThat(budget.refusals()).isEqualTo(1);
+
+    List<MemoryBudget.Account> small = Stream.generate(budget::open).limit(32).toList();
+    assertThat(small).allMatch(account -> account.tryReserve(64 * KIB));
+    assertThat(budget.open().tryReserve(64 * KIB)).isFalse();
+    assertThat(budget.open().tryReserve(KIB)).as("a heartbeat").isTrue();
+
+    large.close();
+    large.close();
+    small.forEach(MemoryBudget.Account::close);
+    assertThat(large.tryReserve(MIB)).as("after its end").isFalse();
+    assertThat(budget.requestBytes()).isZero();
+  }
+
+  @Test
+  void aReplyCountsOnceUntilItsLastReaderHasIt() {
+    byte[] list = new byte[4 * MIB];
+    List<MemoryBudget.Account> readers = Stream.generate(budget::open).limit(1_000).toList();
+    assertThat(readers).allMatch(reader -> reader.tryRetain(List.of(list, list)));
+    assertThat(budget.open().tryRetain(List.of(list.clone()))).isFalse();
+    readers.subList(0, 999).forEach(MemoryBudget.Account::close);
+    assertThat(budget.requestBytes()).isBetween(4L * MIB, 4L * MIB + KIB);
+    readers.get(999).close();
+    assertThat(budget.requestBytes()).isZero();
+  }
+
+  @Test
+  void aListThatIsLargerThanItsPoolIsServedAlone() {
+    assertThat(budget.open().tryRetain(List.of(new byte[7 * MIB]))).isTrue();
+    assertThat(budget.open().tryRetain(List.of(new byte[MIB]))).isFalse();
+    assertThat(budget.open().couldHold(17 * MIB)).isFalse();
+  }
+
+  @Test
+  void anEncodingCountsWhileItGrows() {
+    byte[] content = new byte[MIB + 7];
+    new Random(1).nextBytes(content);
+    try (EncodingBuffer buffer = new EncodingBuffer(budget)) {
+      assertThat(buffer.append(content).toBytes()).isEqualTo(content);
+      assertThat(budget.open().tryReserve(3 * MIB)).isTrue();
+      assertThatThrownBy(() -> buffer.append(content).append(content))
+          .hasMessageContaining("too many requests");
+    }
+    assertThat(budget.requestBytes()).isEqualTo(3 * MIB);
+  }
+
+  @Test
+  void theCacheEvictsTheLeastRecentlyUsedByBytes() {
+    Stream.of("a", "b", "c").forEach(key -> budget.cache().put(key, key, 2 * MIB));
+    assertThat(budget.cache().get("a")).isEqualTo("a");
+    budget.cache().put("d", "d", 3 * MIB);
+    budget.cache().put("c", "larger than the cache", 9 * MIB);
+    assertThat(Stream.of("a", "b", "c", "d").filter(key -> budget.cache().get(key) != null))
+        .containsExactly("a", "d");
+    assertThat(budget.cache().bytes()).isBetween(5L * MIB, 5L * MIB + KIB);
+  }
+
+  @Test
+  void theShapeOfJsonIgnoresWhatIsInStrings() {
+    JsonShape text = JsonShape.of(Buffer.buffer("{\"a\":\"[[[\\\"{{{\\\\\",\"b\":[[]]}"));
+    assertThat(text.depth()).isEqualTo(3);
+    JsonShape objects = JsonShape.of(Buffer.buffer("[" + "{},".repeat(1_000) + "{}]"));
+    assertThat(objects.heapBytes()).as("a map takes 56 bytes").isGreaterThan(56_000);
+  }
+}
