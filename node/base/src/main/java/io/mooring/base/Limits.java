@@ -298,6 +298,9 @@ public final class Limits {
   /** See {@link #WAITING_WRITE_BYTES}. */
   public static final int WAITING_WRITE_BYTES_HEAP_PART = 8;
 
+  /** Transactions of many operations that wait for their outcome, as they are parsed. */
+  public static final int TRANSACTION_BYTES_HEAP_PART = 8;
+
   /** Writes that wait for a majority. Beyond it a write gets "etcdserver: too many requests". */
   public static final long UNCOMMITTED_BYTES = 64L << 20;
 

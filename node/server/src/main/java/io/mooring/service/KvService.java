@@ -57,7 +57,8 @@ public final class KvService {
 
   /** Serves KV.Put. */
   public Future<ReplyBuffer> put(CallContext context, PutRequest request) {
-    WireError refusal = admission.checkSpace(context.loop(), TxnShape.quotaBytes(request));
+    WireError refusal =
+        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
     if (refusal == null) {
       refusal = Validation.put(request);
     }
@@ -81,7 +82,8 @@ public final class KvService {
 
   /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext context, TxnRequest request) {
-    WireError refusal = admission.checkSpace(context.loop(), TxnShape.quotaBytes(request));
+    WireError refusal =
+        admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
     if (refusal == null) {
       refusal = Validation.txn(request, limits.maxTxnOps());
     }

@@ -94,7 +94,7 @@ public final class LeaseService {
 
   /** Serves Lease.LeaseGrant. */
   public Future<ReplyBuffer> grant(CallContext context, LeaseGrantRequest request) {
-    WireError refusal = admission.checkSpace(context.loop(), LEASE_BYTES);
+    WireError refusal = admission.checkSpace(context.loop(), LEASE_BYTES, context.reserveClaim());
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }

@@ -109,7 +109,9 @@ public final class Proposer {
     stats.proposalBegan();
     Write write = new Write(context, built);
     Future<Outcome> outcome =
-        admission.propose(context.loop(), built, context.deadlineNs(), write).transform(write);
+        admission
+            .propose(context.loop(), built, context.deadlineNs(), write, context.reserveClaim())
+            .transform(write);
     if (auditor != null) {
       auditor.proposed(context, built, outcome);
     }

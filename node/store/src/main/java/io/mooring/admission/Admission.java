@@ -14,6 +14,7 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Footprint;
+import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
@@ -44,6 +45,9 @@ import org.slf4j.LoggerFactory;
  *       expiry cannot be refused: its leases that do not fit the disk come due again.
  *   <li>Reserve its disk space, and propose it.
  * </ol>
+ *
+ * <p>Before that, {@link OpenTransactions} and the {@link LeaseWindow} bound a burst of writes. In
+ * a full store, a write with a claim on the {@link Reserve} is still proposed.
  *
  * <p>One for each loop that proposes, and confined to it.
  */
@@ -77,6 +81,9 @@ public final class Admission implements Proposals {
     private final SpaceQuota quota;
     private final BooleanSupplier diskFull;
     private final FullLeases fullLeases = new FullLeases();
+    private final LeaseWindow leaseWindow = new LeaseWindow();
+    private final OpenTransactions transactions;
+    private final Reserve reserve;
 
     /**
      * Collects the parts of a member.
@@ -96,6 +103,8 @@ public final class Admission implements Proposals {
       this.capacity = capacity;
       this.quota = quota;
       this.diskFull = diskFull;
+      this.transactions = new OpenTransactions(capacity.ownRevisionBytes());
+      this.reserve = new Reserve(consensus, capacity, quota);
     }
   }
 
@@ -111,13 +120,18 @@ public final class Admission implements Proposals {
    * Checks that the quota and the disk have space for further data. The first refusal also raises
    * the alarm NOSPACE, with which every member refuses puts until {@link SpaceAlarms} clears it.
    *
+   * @param claim any but {@code NONE} passes here; the {@link Reserve} decides on it later
    * @return the refusal, or null
    */
-  public @Nullable WireError checkSpace(Loop loop, long bytes) {
+  public @Nullable WireError checkSpace(Loop loop, long bytes, Reserve.Claim claim) {
     SpaceQuota quota = member.quota;
     boolean overQuota =
         quota.bytes() != 0 && quota.usedBytes(consensus.view()) + bytes >= quota.bytes();
-    if (bytes == 0 || !(overQuota || member.diskFull.getAsBoolean())) {
+    if (bytes == 0) {
+      return null;
+    }
+    if (!overQuota && !member.diskFull.getAsBoolean()) {
+      member.reserve.refillUnlessFull();
       return null;
     }
     if (!raising && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(member.id))) {
@@ -126,12 +140,12 @@ public final class Admission implements Proposals {
           .propose(loop, SpaceAlarms.command(member.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
           .onComplete(done -> raising = false);
     }
-    return EtcdError.NO_SPACE;
+    return claim == Reserve.Claim.NONE ? EtcdError.NO_SPACE : null;
   }
 
   @Override
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
-    return propose(loop, command, deadlineNs, null);
+    return propose(loop, command, deadlineNs, null, Reserve.Claim.NONE);
   }
 
   /**
@@ -140,21 +154,12 @@ public final class Admission implements Proposals {
    * @param write null for a command of the member itself
    */
   public Future<Outcome> propose(
-      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write) {
-    Footprint footprint = Footprint.of(command);
-    Smallest smallest = capacity.smallest();
-    boolean leasesDue = member.fullLeases.isDue(footprint.puts(), smallest, random);
-    if (leasesDue
-        || footprint.isUnbounded()
-        || command.hasCompaction()
-        || (smallest.diskFull() && !footprint.deletes().isEmpty())) {
-      Candidate candidate = new Candidate(loop, command, footprint, leasesDue, deadlineNs, write);
-      // Only a leader proposes an expiry, and it must not wait for a further round (P22).
-      return command.hasExpireLeases()
-          ? candidate.judge(consensus.view())
-          : currentView(loop, deadlineNs, LEADER_CHANGES).compose(candidate::judge);
-    }
-    return send(loop, command, deadlineNs, write);
+      Loop loop,
+      Command command,
+      long deadlineNs,
+      @Nullable ClientWrite write,
+      Reserve.Claim claim) {
+    return new Candidate(loop, command, deadlineNs, write, claim).begin();
   }
 
   private Future<View> currentView(Loop loop, long deadlineNs, int retries) {
@@ -169,16 +174,6 @@ public final class Admission implements Proposals {
                     : Future.failedFuture(cause));
   }
 
-  private Future<Outcome> send(
-      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write) {
-    if (write == null) {
-      return consensus.propose(loop, command, deadlineNs);
-    }
-    return write.isAbandoned()
-        ? Future.failedFuture(EtcdError.REQUEST_CANCELED.exception())
-        : consensus.propose(loop, command, deadlineNs, write);
-  }
-
   /** A command that fits, with the disk space that it needs. */
   private record Fitting(Command command, long diskBytes) {}
 
@@ -187,34 +182,81 @@ public final class Admission implements Proposals {
     private final Loop loop;
     private final Command command;
     private final Footprint footprint;
-    private final boolean leasesDue;
     private final long deadlineNs;
     private final @Nullable ClientWrite write;
+    private final Reserve.Claim claim;
+    private boolean leasesDue;
 
     Candidate(
         Loop loop,
         Command command,
-        Footprint footprint,
-        boolean leasesDue,
         long deadlineNs,
-        @Nullable ClientWrite write) {
+        @Nullable ClientWrite write,
+        Reserve.Claim claim) {
       this.loop = loop;
       this.command = command;
-      this.footprint = footprint;
-      this.leasesDue = leasesDue;
+      this.footprint = Footprint.of(command);
       this.deadlineNs = deadlineNs;
       this.write = write;
+      this.claim = claim;
     }
 
-    Future<Outcome> judge(View view) {
+    Future<Outcome> begin() {
+      int operationCount = footprint.operationCount();
+      return operationCount <= OpenTransactions.FREE_OPERATIONS
+          ? enterWindow()
+          : member.transactions.run(operationCount, this::enterWindow);
+    }
+
+    private Future<Outcome> enterWindow() {
+      Smallest smallest = capacity.smallest();
+      long bytes = member.fullLeases.bytesInWindow(footprint.puts(), smallest);
+      if (bytes == 0) {
+        return examine();
+      }
+      long windowBytes = FullLeases.windowBytes(smallest, capacity.memberCount());
+      return member.leaseWindow.run(loop, bytes, windowBytes, this::examine);
+    }
+
+    private Future<Outcome> examine() {
+      Smallest smallest = capacity.smallest();
+      leasesDue =
+          member.fullLeases.isDue(footprint.puts(), smallest, capacity.memberCount(), random);
+      if (leasesDue
+          || footprint.isUnbounded()
+          || command.hasCompaction()
+          || (smallest.diskFull() && !footprint.deletes().isEmpty())) {
+        // Only a leader proposes an expiry, and it must not wait for a further round (P22).
+        return command.hasExpireLeases()
+            ? judge(consensus.view())
+            : currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
+      }
+      return send(command);
+    }
+
+    private Future<Outcome> send(Command admitted) {
+      if (write == null) {
+        return consensus.propose(loop, admitted, deadlineNs);
+      }
+      if (write.isAbandoned()) {
+        return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
+      }
+      return claim != Reserve.Claim.NONE && Machine.needsSpace(admitted)
+          ? member.reserve.propose(loop, admitted, deadlineNs, write, claim)
+          : consensus.propose(loop, admitted, deadlineNs, write);
+    }
+
+    private Future<Outcome> judge(View view) {
       Smallest smallest = capacity.smallest();
       EngineState state = view.engine().base().state();
+      long safeBytes =
+          leasesDue ? FullLeases.largeBytes(smallest) : FullLeases.limitBytes(smallest);
       boolean heapAtRisk =
           !(command.hasExpireLeases() || command.hasCompaction())
-              && Estimate.mostHeapBytes(state) > FullLeases.limitBytes(smallest);
+              && Estimate.mostHeapBytes(state) > safeBytes;
       boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
       if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
-        return send(loop, command, deadlineNs, write);
+        return send(command);
       }
       long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
       long nowNs = loop.nowNs();
@@ -233,7 +275,7 @@ public final class Admission implements Proposals {
               // Busy readers must not keep leases alive on a disk that has space (P22).
               cause ->
                   command.hasExpireLeases() && !smallest.diskFull()
-                      ? send(loop, command, deadlineNs, write)
+                      ? send(command)
                       : Future.failedFuture(cause));
     }
 
@@ -294,14 +336,14 @@ public final class Admission implements Proposals {
             refusals.tooLittleDisk(command, 0, capacity.availableDiskBytes()));
       }
       if (diskBytes == 0) {
-        return send(loop, fitting.command, deadlineNs, write);
+        return send(fitting.command);
       }
       Reservation reservation = capacity.reserve(diskBytes);
       if (reservation == null) { // another command has taken the space meanwhile
         return judge(consensus.view());
       }
       // A command that has timed out may be committed; the view may be ahead of the status.
-      return send(loop, fitting.command, deadlineNs, write)
+      return send(fitting.command)
           .onComplete(
               done ->
                   reservation.endAt(

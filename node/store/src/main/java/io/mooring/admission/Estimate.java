@@ -95,6 +95,10 @@ final class Estimate {
     return !exceedsHeap() && diskBytes <= maxDiskBytes;
   }
 
+  long heapBytes() {
+    return heapBytes;
+  }
+
   long diskBytes() {
     return diskBytes;
   }

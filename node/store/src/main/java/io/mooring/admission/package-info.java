@@ -8,6 +8,7 @@
  *   change more keys than a heap holds    "too many keys at once"   Estimate
  *   write more than a disk has left       "too little disk space"   Estimate
  *   give a lease too many keys to expire  "use another lease"       FullLeases
+ *   join too many open transactions       "too many requests"       OpenTransactions
  * </pre>
  *
  * <p>{@link io.mooring.admission.DiskSpace} measures this member, and {@link

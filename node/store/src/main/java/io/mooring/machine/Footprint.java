@@ -61,6 +61,11 @@ public record Footprint(
     }
   }
 
+  /** Returns the number of its compares and writes. */
+  public int operationCount() {
+    return compares.size() + puts.size() + deletes.size();
+  }
+
   /**
    * Returns whether the command may write much more than its own size: it deletes a range, ends a
    * lease, or has several puts of which one writes a stored value again.

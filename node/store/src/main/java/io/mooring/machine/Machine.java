@@ -296,11 +296,14 @@ public final class Machine {
     if (writes && alarms.corrupt()) {
       return EtcdError.CORRUPT_CLUSTER;
     }
-    boolean grows =
-        command.hasPut()
-            || command.hasLeaseGrant()
-            || (command.hasTxn() && TxnShape.puts(command.getTxn()));
-    return grows && alarms.noSpace() ? EtcdError.NO_SPACE : null;
+    return alarms.noSpace() && needsSpace(command) ? EtcdError.NO_SPACE : null;
+  }
+
+  /** Returns whether the alarm NOSPACE refuses a command. All releases must agree on this. */
+  public static boolean needsSpace(Command command) {
+    return command.hasPut()
+        || command.hasLeaseGrant()
+        || (command.hasTxn() && TxnShape.puts(command.getTxn()));
   }
 
   private Outcome put(

@@ -12,4 +12,9 @@ public abstract class ClientWrite extends WriteTimes {
    * log nor sent to a leader. Any thread.
    */
   public abstract boolean isAbandoned();
+
+  /** Whether it shares the queue, and so the order, of commands such as those for alarms. */
+  public boolean isPrivileged() {
+    return false;
+  }
 }

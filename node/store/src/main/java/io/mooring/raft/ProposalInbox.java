@@ -50,7 +50,7 @@ final class ProposalInbox {
       Reply<Outcome> reply,
       @Nullable ClientWrite write,
       long applyGap) {
-    boolean isPrivileged = isPrivileged(command);
+    boolean isPrivileged = isPrivileged(command) || (write != null && write.isPrivileged());
     if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
       return EtcdError.TOO_MANY_REQUESTS;
     }

@@ -1,5 +1,6 @@
 package io.mooring.service.call;
 
+import io.mooring.admission.Reserve;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;
 
@@ -109,6 +110,39 @@ public sealed class CallContext {
     CallContext subrequest = new Subrequest(this, as);
     subrequest.origin = origin;
     return subrequest;
+  }
+
+  /** What its writes may take of the reserve of a full store; nothing for the call of a client. */
+  public Reserve.Claim reserveClaim() {
+    return Reserve.Claim.NONE;
+  }
+
+  /** Returns this context with a claim on the reserve. */
+  public final CallContext onReserve(Reserve.Claim claim) {
+    CallContext claiming = new OnReserve(this, claim);
+    claiming.origin = origin;
+    return claiming;
+  }
+
+  private static final class OnReserve extends CallContext {
+    private final CallContext call;
+    private final Reserve.Claim claim;
+
+    OnReserve(CallContext call, Reserve.Claim claim) {
+      super(call.loop, call.deadlineNs, call.credentials, call.requireLeader, call.background);
+      this.call = call;
+      this.claim = claim;
+    }
+
+    @Override
+    public Reserve.Claim reserveClaim() {
+      return claim;
+    }
+
+    @Override
+    public boolean isAbandoned() {
+      return call.isAbandoned();
+    }
   }
 
   private static final class Subrequest extends CallContext {
