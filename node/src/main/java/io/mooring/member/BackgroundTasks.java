@@ -9,6 +9,7 @@ import io.mooring.background.ClusterReporter;
 import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
+import io.mooring.background.SampleFile;
 import io.mooring.base.Check;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.RelayedKeys;
@@ -21,6 +22,7 @@ import io.mooring.lease.LeaseTiming;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.lease.LeaseVerticle.Task;
 import io.mooring.lease.Outages;
+import io.mooring.member.datadir.DataDirectory;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
@@ -51,6 +53,7 @@ final class BackgroundTasks {
   private final ReaderPool readers;
   private final CatalogueReader catalogue;
   private final LongSupplier failedCalls;
+  private final SampleFile revisionSamples;
 
   // Set by build.
   private @Nullable LeaseExpiry leases;
@@ -68,6 +71,8 @@ final class BackgroundTasks {
     this.readers = readers;
     this.catalogue = catalogue;
     this.failedCalls = failedCalls;
+    DataDirectory directory = core.storage().directory();
+    this.revisionSamples = new SampleFile(directory.revisionSamples(), directory::replace, readers);
   }
 
   /** Builds the tasks, on their loop. */
@@ -154,7 +159,7 @@ final class BackgroundTasks {
     return compacting == null ? led : led.compose(leads -> compacting.skip(caller, ns).map(leads));
   }
 
-  private static @Nullable AutoCompaction compaction(
+  private @Nullable AutoCompaction compaction(
       Loop loop,
       Consensus raft,
       Admission admission,
@@ -163,7 +168,8 @@ final class BackgroundTasks {
     return switch (settings.mode()) {
       case OFF -> null;
       case PERIODIC ->
-          AutoCompaction.periodic(loop, raft, admission, memberId, settings.retention());
+          AutoCompaction.periodic(loop, raft, admission, memberId, settings.retention())
+              .savingTo(revisionSamples);
       case REVISION ->
           AutoCompaction.byRevision(loop, raft, admission, memberId, settings.retention());
     };

@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  *   member/engine-1/   one generation of one engine
  *   member/DIRECTORIES the ids of this directory and those of others, see {@link DirectoryFile}
  *   member/dns-labels  the service that each DNS label stands for; only with listen-dns
+ *   member/revisions   past revisions, by which history is compacted; only with a retention time
  *   fixtures/          certificates of auto-tls and peer-auto-tls
  * </pre>
  *
@@ -214,6 +215,11 @@ public final class DataDirectory implements AutoCloseable {
   /** Segments of the log. */
   public Path log() {
     return log;
+  }
+
+  /** The file in which automatic compaction keeps its samples of the revision. */
+  public Path revisionSamples() {
+    return root.resolve(MemberFolder.NAME).resolve("revisions");
   }
 
   /** The file in which DNS keeps the owners of its labels. */

@@ -10,7 +10,9 @@ import io.mooring.raft.Proposals;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,9 @@ import org.slf4j.LoggerFactory;
  *   <li>By revision, for a number of revisions to keep. Every 5 minutes it compacts to the current
  *       revision minus that number.
  * </ul>
+ *
+ * <p>With a {@link SampleFile}, the retention time goes on after a restart, and does not begin
+ * again.
  *
  * <p>A revision is not compacted twice. Failures are logged and tried again. Runs on the background
  * loop.
@@ -47,6 +52,7 @@ public final class AutoCompaction {
   private final long retention;
 
   private final ArrayDeque<Long> samples = new ArrayDeque<>();
+  private @Nullable SampleFile file;
   private long lastCompactionNs;
 
   /** Shortest time from the last compaction to the next. */
@@ -86,13 +92,30 @@ public final class AutoCompaction {
     return new AutoCompaction(loop, consensus, proposals, memberId, false, revisions);
   }
 
+  /**
+   * Keeps the samples in a file, if the retention time is an hour or more. A shorter one passes
+   * between any two restarts, and would need frequent writes. Call it before {@link #start}.
+   */
+  public AutoCompaction savingTo(SampleFile samplesAcrossRestarts) {
+    if (periodic && retention >= HOUR_NS) {
+      file = samplesAcrossRestarts;
+    }
+    return this;
+  }
+
   /** Starts the schedule. Any thread. */
   public void start() {
     loop.execute(
         () -> {
-          lastCompactionNs = loop.nowNs();
+          List<Long> restored = file == null ? List.of() : file.restored(intervalNs());
+          restored.forEach(this::addSample);
+          // A restart adds no sample, or a member that restarts often would age its history.
+          if (samples.isEmpty()) {
+            sample();
+          }
+          lastCompactionNs = loop.nowNs() - Math.max(0, samples.size() - 1) * intervalNs();
           pauseNs = retention;
-          scheduleNext();
+          loop.timer(intervalNs(), this::check);
         });
   }
 
@@ -132,7 +155,7 @@ public final class AutoCompaction {
     }
     Future<?> compacted = compactIfDue();
     sample();
-    return compacted;
+    return Future.join(compacted, save());
   }
 
   private long keptSamples() {
@@ -141,22 +164,27 @@ public final class AutoCompaction {
 
   private void sample() {
     if (periodic) {
-      samples.add(consensus.view().revision());
-      if (samples.size() > keptSamples()) {
-        samples.remove();
-      }
+      addSample(consensus.view().revision());
     }
   }
 
-  private void scheduleNext() {
-    sample();
-    loop.timer(intervalNs(), this::check);
+  private void addSample(long revision) {
+    samples.add(revision);
+    if (samples.size() > keptSamples()) {
+      samples.remove();
+    }
+  }
+
+  private Future<?> save() {
+    return file == null ? Future.succeededFuture() : file.save(loop, intervalNs(), samples);
   }
 
   private void check() {
     if (!stopped) {
       compactIfDue();
-      scheduleNext();
+      sample();
+      save();
+      loop.timer(intervalNs(), this::check);
     }
   }
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.testing.Covers;
 import io.mooring.lease.LeaseWorld;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -97,6 +100,53 @@ class AutoCompactionTest {
     // There is a sample every 6 minutes, and 51 of them are kept, so the last 5 hours stay
     // readable.
     assertThat(compactedTo()).containsExactly(1L, 10L, 20L, 30L);
+  }
+
+  private AutoCompaction restart(long retentionNs) {
+    SampleFile file =
+        new SampleFile(
+            directory.resolve("revisions"),
+            Files::write,
+            task -> {
+              member.loop.execute(task);
+              return true;
+            });
+    AutoCompaction compaction =
+        AutoCompaction.periodic(member.loop, member, member, member.id, retentionNs).savingTo(file);
+    compaction.start();
+    return compaction;
+  }
+
+  @Test
+  @Covers("G8")
+  void theRetentionTimeGoesOnAfterARestart() {
+    for (int run = 0; run < 4; run++) {
+      assertThat(compactedTo()).as("after %d runs of 90 minutes", run).isEmpty();
+      AutoCompaction compaction = restart(5 * HOUR);
+      writeFor(15, 6 * MINUTE);
+      world.sim.advance(MINUTE);
+      compaction.stop();
+    }
+    // As without a restart: 60 samples have passed, and the last 50 stay readable.
+    assertThat(compactedTo()).containsExactly(1L, 10L);
+  }
+
+  @Test
+  void neitherQuickRestartsNorADamagedFileShortenTheHistory() throws IOException {
+    Files.writeString(directory.resolve("revisions"), "junk");
+    AutoCompaction first = restart(HOUR);
+    writeFor(13, MINUTE);
+    first.stop();
+    for (int run = 0; run < 20; run++) {
+      AutoCompaction compaction = restart(HOUR);
+      writeFor(1, MINUTE);
+      compaction.stop();
+    }
+    restart(HOUR);
+    writeFor(47, MINUTE);
+    assertThat(compactedTo()).isEmpty();
+    writeFor(8, MINUTE);
+    assertThat(compactedTo()).containsExactly(1L);
   }
 
   @Test

@@ -1,0 +1,95 @@
+package io.mooring.background;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.eventloop.Loop;
+import io.mooring.read.ReaderPool;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the samples of {@link AutoCompaction} across restarts. Without them, a member that restarts
+ * more often than its retention time would never compact.
+ *
+ * <p>The file has the interval of the samples in nanoseconds, and then a revision in each line, the
+ * oldest first. It has no time of day: only the time for which the member ran counts, so no clock
+ * that jumps can shorten the history. A lost or damaged file only delays the next compaction.
+ */
+public final class SampleFile {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SampleFile.class);
+
+  /** Replaces the content of a file atomically. Blocks. */
+  public interface Writer {
+    void replace(Path file, byte[] content) throws IOException;
+  }
+
+  private final Path file;
+  private final Writer writer;
+  private final ReaderPool threads;
+  private final List<Long> numbersAtStart;
+
+  // Confined to the loop of the compaction.
+  private Future<?> lastSave = Future.succeededFuture();
+
+  /**
+   * Reads a file, which need not exist. Blocks.
+   *
+   * @param threads on which it is written
+   */
+  public SampleFile(Path file, Writer writer, ReaderPool threads) {
+    this.file = file;
+    this.writer = writer;
+    this.threads = threads;
+    this.numbersAtStart = read(file);
+  }
+
+  private static List<Long> read(Path file) {
+    try {
+      return Files.readAllLines(file, US_ASCII).stream().map(Long::valueOf).toList();
+    } catch (NoSuchFileException firstStart) {
+      return List.of();
+    } catch (IOException | NumberFormatException e) {
+      LOG.warn("{} is ignored; the next compaction comes later: {}", file, e.toString());
+      return List.of();
+    }
+  }
+
+  /** Returns the revisions that the last run has saved, if it sampled at the same interval. */
+  List<Long> restored(long intervalNs) {
+    boolean usable = !numbersAtStart.isEmpty() && numbersAtStart.get(0) == intervalNs;
+    return usable ? numbersAtStart.subList(1, numbersAtStart.size()) : List.of();
+  }
+
+  /** Replaces the file, after any earlier save. It never fails. */
+  Future<?> save(Loop loop, long intervalNs, Collection<Long> revisions) {
+    StringBuilder text = new StringBuilder().append(intervalNs).append('\n');
+    revisions.forEach(revision -> text.append(revision).append('\n'));
+    byte[] content = text.toString().getBytes(US_ASCII);
+    lastSave =
+        lastSave
+            .compose(
+                done -> threads.submit(loop, () -> write(content), EtcdError.TOO_MANY_REQUESTS))
+            .onFailure(cause -> LOG.debug("{} is saved with the next sample", file, cause))
+            .otherwiseEmpty();
+    return lastSave;
+  }
+
+  private boolean write(byte[] content) {
+    try {
+      writer.replace(file, content);
+      return true;
+    } catch (IOException e) {
+      LOG.debug("{} is saved with the next sample", file, e);
+      return false;
+    }
+  }
+}
