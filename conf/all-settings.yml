@@ -10,6 +10,9 @@
 # data directory (default <name>.mooring)
 #data-dir:
 
+# registry: defaults for history, expiry guard and control keys of a registry
+#preset:
+
 # where clients are served; also unix:///path
 #listen-client-urls: http://localhost:2379
 
@@ -160,6 +163,9 @@
 
 # heap for the catalogue; 0: 1/8 of the heap
 #catalogue-max-bytes: 0
+
+# remove a drain or weight whose instance has been gone for so long; 0: never
+#orphaned-control-retention: 0s
 
 # networks in which instances may be probed, such as 10.0.0.0/8
 #health-check-networks:

@@ -1,11 +1,15 @@
 package io.mooring.member;
 
 import io.mooring.auth.Logins;
+import io.mooring.base.Dangers;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.config.DialectSettings;
+import io.mooring.config.NodeConfig;
 import io.mooring.console.HeldLeases;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
@@ -42,6 +46,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** What the APIs of the registry share between all loops of a member, and their metrics. */
@@ -59,6 +64,7 @@ final class RegistryParts {
   private final MemoryBudget budget;
   private final Duties duties;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
+  private final Map<String, Consumer<Draft>> undrainers = Dialect.undrainers();
   private final DialectMeter requests = new DialectMeter();
 
   RegistryParts(
@@ -100,6 +106,8 @@ final class RegistryParts {
         core.metrics(), catalogue, streams::get, () -> core.apply().view().auth().enabled());
     CatalogueMetrics.registerMemory(core.metrics(), budget);
     CatalogueMetrics.registerChecks(core.metrics(), meter);
+    reportEndlessHistory();
+    reportFullCatalogue();
     for (DialectSettings settings : core.config().dialects()) {
       Dialect dialect = Dialect.named(settings.name());
       apis.put(settings.name(), dialect.open(new Dialect.Settings(settings, budget)));
@@ -107,6 +115,34 @@ final class RegistryParts {
     if (!apis.isEmpty()) {
       CatalogueMetrics.registerDialects(core.metrics(), requests);
     }
+  }
+
+  /**
+   * A user of etcd's API knows of compaction. One who has turned on a part of the registry may not.
+   */
+  private void reportEndlessHistory() {
+    NodeConfig config = core.config();
+    Dangers.Danger danger = core.dangers().declare("no-compaction", "History is never compacted");
+    boolean isRegistry =
+        !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
+    if (isRegistry && config.compaction().mode() == NodeConfig.CompactionMode.OFF) {
+      danger.raise(
+          "Every registration and change of status stays on the disk until that is full. Start the members with --preset registry, or set --auto-compaction-retention.");
+    }
+  }
+
+  private void reportFullCatalogue() {
+    Dangers.Danger danger =
+        core.dangers().declare("catalogue-full", "The catalogue of services is nearly full");
+    catalogue.addListener(
+        () -> {
+          if (catalogue.view().shares().isOnReserve()) {
+            danger.raise(
+                "A namespace that grows beyond its share gets no further instances. Deregister instances, or raise --catalogue-max-bytes or the heap.");
+          } else {
+            danger.clear();
+          }
+        });
   }
 
   RegistryVerticle verticle() {
@@ -121,11 +157,7 @@ final class RegistryParts {
   /** Creates what the catalogue's API needs on the loop of a hub. */
   CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services own) {
     return new CatalogueService(
-        core.info(),
-        core.raft(),
-        own.access(),
-        new Transactions(services.localClient(hub, own)),
-        services.leaseClient(hub.loop()));
+        core.info(), core.raft(), own.access(), services.leaseClient(hub.loop()));
   }
 
   /** Creates the registrar of a loop, with services of its own. */
@@ -134,6 +166,7 @@ final class RegistryParts {
     return new InstanceRegistrar(
         loop,
         core.raft(),
+        catalogue,
         own.access(),
         new Transactions(services.localClient(own)),
         services.leaseClient(loop),
@@ -147,14 +180,15 @@ final class RegistryParts {
       ReaderPool readers,
       HeldLeases held,
       CallDispatcher calls) {
+    InstanceRegistrar registrar = registrar(loop);
     return new CatalogueRoutes.Handlers(
         new CatalogueApi(
             loop,
             new CatalogueApi.Shared(catalogue, readers, budget, held::ask, streams),
             service,
             calls),
-        new Controls(loop, catalogue, service),
-        new Registrations(loop, catalogue, service, registrar(loop), policy));
+        new Controls(loop, catalogue, service, new ControlKeys(registrar, undrainers)),
+        new Registrations(loop, catalogue, service, registrar, policy));
   }
 
   /** Builds what serves the protocols of other registries on a client loop, by their names. */
@@ -186,12 +220,12 @@ final class RegistryParts {
         dialect,
         loop,
         new RegistryAccess.Shared(
-            core.info().memberId(),
             core.raft(),
             core.raft()::leaderlessNs,
             leases::sinceOutageNs,
             catalogue,
             policy,
+            undrainers,
             readers,
             core.loops().connections()::maxConnections),
         catalogueService(hub, own),

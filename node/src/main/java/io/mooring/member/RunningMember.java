@@ -286,7 +286,8 @@ public final class RunningMember implements AutoCloseable {
   private Catalogue newCatalogue() {
     CatalogueSettings settings = config.catalogue();
     return new Catalogue(
-        new Catalogue.Settings(settings.sources(), settings.maxBytes(core.resources())),
+        new Catalogue.Settings(
+            settings.sources(), settings.maxBytes(core.resources()), settings.orphanRetentionNs()),
         core.apply()::view,
         core.hooks().clock(System::currentTimeMillis, TimeUnit.MILLISECONDS),
         core.threadPrefix() + "catalogue");

@@ -52,6 +52,10 @@ public final class CatalogueMetrics {
         PREFIX + "incomplete",
         "1 while instances are left out for lack of memory.",
         () -> catalogue.view().incomplete() ? 1 : 0);
+    metrics.counter(
+        PREFIX + "refused_registrations_total",
+        "Registrations beyond the share of their namespace.",
+        catalogue.admissions()::refusals);
     metrics.gauge(PREFIX + "streams", "Open streams of changes.", streams::getAsInt);
     metrics.counter(
         PREFIX + "changes_total",

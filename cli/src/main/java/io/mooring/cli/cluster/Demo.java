@@ -59,7 +59,10 @@ final class Demo implements AutoCloseable {
             wanted.portOffset(),
             Stream.concat(
                     Stream.of(
-                        "--log-level=error", "--auto-compaction-retention=10m", Databases.FLAG),
+                        "--log-level=error",
+                        "--preset=registry",
+                        "--auto-compaction-retention=10m",
+                        Databases.FLAG),
                     wanted.flags().stream())
                 .toList());
     MemberConfigs configs;

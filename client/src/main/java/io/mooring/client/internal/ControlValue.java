@@ -3,7 +3,10 @@ package io.mooring.client.internal;
 import static io.mooring.client.internal.JsonFields.object;
 
 import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an operator wants of an instance: the value of its control key.
@@ -22,6 +25,7 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
 
   private static final String DRAIN = "drain";
   private static final String WEIGHT = "weight";
+  private static final String ORPHANED_SINCE = "orphanedSince";
 
   /**
    * Reads the value of a control key. One bad field voids the whole of it.
@@ -69,7 +73,7 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
    * fields of other tools, stay. A malformed value, which has no effect, is replaced.
    */
   public static String drained(String value, String by, String reason, String time) {
-    return wellFormed(value)
+    return keptFields(value)
         .put(DRAIN, true)
         .put("by", by)
         .put("reason", reason)
@@ -79,20 +83,28 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
 
   /** Like {@link #drained}, for a weight; 0 removes it. */
   public static String weighted(String value, int weight) {
-    JsonObject json = wellFormed(value).put(WEIGHT, weight);
+    JsonObject json = keptFields(value).put(WEIGHT, weight);
     if (weight == 0) {
       json.remove(WEIGHT);
     }
     return json.isEmpty() ? "" : json.encode();
   }
 
-  private static JsonObject wellFormed(String value) {
+  /** Returns whether {@link #parse} accepts a value. */
+  public static boolean isWellFormed(String value) {
     try {
       var unused = parse(value);
-      return object(value);
+      return true;
     } catch (IllegalArgumentException e) {
-      return new JsonObject();
+      return false;
     }
+  }
+
+  /** Returns the fields that an edit keeps. An edit starts the time of an orphan again. */
+  private static JsonObject keptFields(String value) {
+    JsonObject json = isWellFormed(value) ? object(value) : new JsonObject();
+    json.remove(ORPHANED_SINCE);
+    return json;
   }
 
   /** Reverses {@link #drained}. A value that drains nothing is returned as it is. */
@@ -100,9 +112,31 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
     if (!parseOrNone(value).drain()) {
       return value;
     }
-    JsonObject json = object(value);
+    JsonObject json = keptFields(value);
     List.of(DRAIN, "by", "reason", "time").forEach(json::remove);
     return json.isEmpty() ? "" : json.encode();
+  }
+
+  /** Marks a well-formed value with the time from which on its instance has been gone. */
+  public static String orphaned(String value, Instant since) {
+    return keptFields(value).put(ORPHANED_SINCE, since.toString()).encode();
+  }
+
+  /** Reverses {@link #orphaned}. A value without the mark is returned as it is. */
+  public static String adopted(String value) {
+    return orphanedSince(value) == null ? value : keptFields(value).encode();
+  }
+
+  /** Returns the time of {@link #orphaned}; null if the value has none, or is malformed. */
+  public static @Nullable Instant orphanedSince(String value) {
+    if (!value.contains(ORPHANED_SINCE) || !isWellFormed(value)) {
+      return null;
+    }
+    try {
+      return Instant.parse(text(object(value), ORPHANED_SINCE));
+    } catch (DateTimeParseException e) {
+      return null;
+    }
   }
 
   private static String text(JsonObject json, String field) {

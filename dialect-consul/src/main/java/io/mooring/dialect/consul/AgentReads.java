@@ -48,7 +48,7 @@ final class AgentReads {
         .read(call.requester(), AgentIndex.Agent.of(call), consistency)
         .compose(
             found -> {
-              Reading reading = found.reading().whole();
+              Reading reading = found.reading();
               List<InstanceName> names = List.copyOf(found.ids().services.values());
               return loop.offLoop(() -> encode.apply(entries(reading, names, call.settings())));
             });

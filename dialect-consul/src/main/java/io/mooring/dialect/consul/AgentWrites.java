@@ -87,9 +87,7 @@ final class AgentWrites {
         .compose(admitted -> index.read(call.requester(), agent, Consistency.LINEARIZABLE))
         .compose(
             found -> {
-              if (found.reading().view().instance(name) == null) {
-                var unused = found.reading().whole(); // a full catalogue takes no further instance
-              }
+              if (found.reading().view().instance(name) == null) {}
               return freeIds(call, found.ids(), sent, name);
             })
         .compose(
@@ -271,7 +269,6 @@ final class AgentWrites {
               if (name != null) {
                 return name;
               }
-              var unused = found.reading().whole();
               String hint = ". Another address has this id; see --consul-nodes=shared";
               throw Exchange.error(
                   Code.NOT_FOUND, index.anyAgentHas(hasId) ? unknown + hint : unknown);

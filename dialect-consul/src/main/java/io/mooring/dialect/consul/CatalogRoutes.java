@@ -273,14 +273,13 @@ final class CatalogRoutes {
 
   private Future<HttpReply> serve(Call call, Function<Reading, Future<Answer>> query) {
     return read(call)
-        .map(Reading::whole)
         .compose(
             reading -> {
               // The view of the first reading must not stay on the heap while the request waits.
               Supplier<Reading> refresher = registry.refresher(reading);
               String user = reading.permissions().toString();
               BlockingQueries.Source source =
-                  indexed.ofCatalogue(() -> query.apply(refresher.get().whole()));
+                  indexed.ofCatalogue(() -> query.apply(refresher.get()));
               return query
                   .apply(reading)
                   .compose(first -> indexed.reply(call, user, first, source));

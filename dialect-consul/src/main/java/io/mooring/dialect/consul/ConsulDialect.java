@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.catalogue.Draft;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
@@ -19,6 +20,14 @@ public final class ConsulDialect implements Dialect {
   @Override
   public String name() {
     return ConsulFlags.NAME;
+  }
+
+  @Override
+  public void undrain(Draft own) {
+    ConsulDetails details = ConsulDetails.of(own);
+    if (!details.maintenance().isEmpty()) {
+      details.withMaintenance("").writeTo(own);
+    }
   }
 
   @Override

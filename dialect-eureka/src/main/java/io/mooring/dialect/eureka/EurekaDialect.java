@@ -1,6 +1,7 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
@@ -18,6 +19,14 @@ public final class EurekaDialect implements Dialect {
   @Override
   public String name() {
     return EurekaFlags.NAME;
+  }
+
+  @Override
+  public void undrain(Draft own) {
+    InstanceDetails details = InstanceDetails.of(own);
+    if (details.override() == InstanceStatus.OUT_OF_SERVICE) {
+      details.withOverride(InstanceStatus.NO_OVERRIDE).storeIn(own);
+    }
   }
 
   @Override

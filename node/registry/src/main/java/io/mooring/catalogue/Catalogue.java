@@ -2,7 +2,8 @@ package io.mooring.catalogue;
 
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.EngineException;
-import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Version;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
@@ -28,6 +29,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,15 +59,19 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** An incomplete catalogue spends at most 1/20 of the time on looking for what fits again. */
-  private static final int RELOAD_PAUSE_FACTOR = 20;
+  private static final int REFILL_PAUSE_FACTOR = 20;
+
+  /** A reload sorts keys in this part of the limit, which it takes on top for that time. */
+  private static final int SORTING_PART = 16;
 
   /**
    * What an operator decides.
    *
    * @param sources with distinct prefixes
    * @param maxBytes limit of the heap
+   * @param orphanRetentionNs how long a control key outlasts its instance; 0 for ever
    */
-  public record Settings(List<Source> sources, long maxBytes) {}
+  public record Settings(List<Source> sources, long maxBytes, long orphanRetentionNs) {}
 
   private sealed interface Work {}
 
@@ -78,6 +84,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private final List<Source> configured;
   private final Sources sources;
   private final long maxBytes;
+  private final long orphanRetentionNs;
   private final long maxQueuedBytes;
   private final Supplier<View> store;
   private final LongSupplier unixMs;
@@ -93,12 +100,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
 
   private final AtomicLong reloads = new AtomicLong();
   private volatile CatalogueView view = CatalogueView.NOT_LOADED;
+  private final Admissions admissions = new Admissions(this::view);
 
   // Confined to the catalogue's thread.
   private final CatalogueIndex index;
   private long revision;
   private long reloadNs;
-  private boolean reloadPlanned;
+  private boolean refillPlanned;
+  private boolean refillDue;
 
   /**
    * Creates a catalogue that does nothing until it is {@link #start started}.
@@ -111,10 +120,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     this.configured = settings.sources();
     this.sources = new Sources(settings.sources());
     this.maxBytes = settings.maxBytes();
+    this.orphanRetentionNs = settings.orphanRetentionNs();
     this.maxQueuedBytes = Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4);
     this.store = store;
     this.unixMs = unixMs;
-    this.index = new CatalogueIndex(sources, maxBytes, unixMs);
+    this.index = new CatalogueIndex(sources, maxBytes, unixMs, this::newestVersion);
     this.thread =
         new ScheduledThreadPoolExecutor(
             1,
@@ -169,6 +179,16 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** Returns the instances whose keys may have to be rewritten. Any thread. */
   public ReconcileQueue reconcileQueue() {
     return index.reconcileQueue();
+  }
+
+  /** Returns what admits registrations. Any thread. */
+  public Admissions admissions() {
+    return admissions;
+  }
+
+  /** See {@link Settings}. */
+  public long orphanRetentionNs() {
+    return orphanRetentionNs;
   }
 
   /** Returns the time on the clock of its changes. Any thread. */
@@ -297,10 +317,17 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
         changed = true;
       }
     }
-    if (changed && !thread.isShutdown()) {
+    boolean refilling = refillDue && index.isIncomplete();
+    refillDue = false;
+    if (refilling) {
+      timed(Reload::refill);
+    } else if (changed && index.isIncomplete()) {
+      planRefill(); // there may be memory again, or what was left out may be gone
+    }
+    if ((changed || refilling) && !thread.isShutdown()) {
       publish();
     }
-    if (reloading) {
+    if (reloading || refilling) {
       findLapsedChecks();
     }
   }
@@ -308,11 +335,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** The end of a TTL check's key is an event, which a reload does not see. */
   private void findLapsedChecks() {
     View stored = store.get();
-    for (TreeCursor<Service> services = view.services().cursor(); services.next(); ) {
-      for (TreeCursor<Instance> all = services.value().instances().cursor(); all.next(); ) {
-        for (HealthCheck check : all.value().checks()) {
+    for (Service service : view.allServices()) {
+      for (Instance instance : service.allInstances()) {
+        for (HealthCheck check : instance.checks()) {
           if (check.leaseId() != 0 && stored.leases().get(check.leaseId()) == null) {
-            reconcileQueue().add(new InstanceName(services.value().fullName(), all.value().id()));
+            reconcileQueue().add(new InstanceName(service.fullName(), instance.id()));
           }
         }
       }
@@ -320,14 +347,21 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   private void reload() {
-    long startNs = System.nanoTime();
     revision = store.get().revision();
-    index.beginReload(revision);
-    Reload reload = new Reload(index, store, thread::isShutdown, revision);
-    reload.removeAbsent();
-    sources.ranges().forEach(reload::read);
+    timed(view.loaded() ? Reload::catchUp : Reload::load);
     reloads.incrementAndGet();
+  }
+
+  private void timed(Consumer<Reload> work) {
+    long startNs = System.nanoTime();
+    work.accept(new Reload(index, store, thread::isShutdown, revision, maxBytes / SORTING_PART));
     reloadNs = System.nanoTime() - startNs;
+  }
+
+  private @Nullable Version newestVersion(byte[] key) {
+    try (Snapshot snapshot = store.get().engine().snapshot()) {
+      return snapshot.get(key, Long.MAX_VALUE, true);
+    }
   }
 
   private void apply(ChangeEvent event) {
@@ -337,27 +371,34 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       KeyValue stored = KeyValueCodec.parse(event.kv());
       index.put(event.key(), stored.getValue().toByteArray(), stored.getLease(), revision);
     }
-    if (index.isIncomplete() && !reloadPlanned) {
-      reloadPlanned = true; // there may be memory again, or what was left out may be gone
-      schedule(this::plannedReload, Math.max(RETRY_NS, RELOAD_PAUSE_FACTOR * reloadNs));
+  }
+
+  private void planRefill() {
+    if (!refillPlanned) {
+      refillPlanned = true;
+      schedule(this::refillSoon, Math.max(RETRY_NS, REFILL_PAUSE_FACTOR * reloadNs));
     }
   }
 
-  private void plannedReload() {
-    reloadPlanned = false;
-    reloadSoon();
+  private void refillSoon() {
+    refillPlanned = false;
+    refillDue = true;
+    wake();
   }
 
   private void publish() {
-    boolean wasIncomplete = view.incomplete();
+    NamespaceSet wasIncomplete = view.shares().incomplete();
     view = index.publish(revision);
-    if (view.incomplete() && !wasIncomplete) {
-      LOG.warn(
-          "the catalogue of services is incomplete: it has reached its limit of {} bytes with {}"
-              + " instances; see --catalogue-max-bytes",
-          maxBytes,
-          view.instanceCount());
-    } else if (wasIncomplete && !view.incomplete()) {
+    for (Namespace namespace : view.shares().incomplete().named()) {
+      if (!wasIncomplete.contains(namespace)) {
+        LOG.warn(
+            "the catalogue of services is incomplete: the namespace {} exceeds its share of {}"
+                + " bytes, and its newest instances are left out; see --catalogue-max-bytes",
+            namespace,
+            maxBytes);
+      }
+    }
+    if (!wasIncomplete.isEmpty() && !view.incomplete()) {
       LOG.info("the catalogue of services is complete again");
     }
     listeners.forEach(Runnable::run);

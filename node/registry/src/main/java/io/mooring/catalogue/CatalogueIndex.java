@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.storage.Version;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
@@ -13,27 +14,30 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns puts and deletes into {@link CatalogueView}s. It knows no store and no thread; one thread
- * at a time uses it.
+ * Turns puts and deletes into {@link CatalogueView}s. One thread at a time uses it.
  *
- * <p>Each kind of content has its own share of the memory, so that too many instances cannot
- * displace a drain, and junk under a prefix cannot displace an instance:
+ * <p>Each kind of content has its own part of the memory, so that neither junk under a prefix nor
+ * old control keys can displace an instance:
  *
  * <pre>
- *   instances 3/4   control keys 1/8   history 1/16   skipped keys 1/32   departures 1/32
+ *   instances with their control keys, see {@link Shares}   pool 23/32, reserve 4/32
+ *   history                                                 2/32
+ *   orphaned control keys, skipped keys, departures         1/32 each
  * </pre>
  */
 public final class CatalogueIndex {
 
   private final Sources sources;
   private final LongSupplier unixMs;
-  private final long maxInstanceBytes;
-  private final KeyTable<Control> controls;
+  private final Function<byte[], @Nullable Version> store;
+  private final Shares shares;
+  private final ControlTable controls;
   private final KeyTable<Skipped> skipped;
   private final History.Writer history;
   private final Map<ServiceName, ServiceEditor> edited = new HashMap<>();
@@ -42,31 +46,40 @@ public final class CatalogueIndex {
 
   private CatalogueView published = CatalogueView.NOT_LOADED;
   private long instanceCount;
-  private long instanceBytes;
-  private boolean incomplete;
 
-  /** Creates an empty index whose changes have no time. */
+  /** Creates an empty index whose changes have no time, and which has no store to ask. */
   public CatalogueIndex(List<Source> sources, long maxBytes) {
-    this(new Sources(sources), maxBytes, () -> 0);
+    this(new Sources(sources), maxBytes, () -> 0, key -> null);
   }
 
-  CatalogueIndex(Sources sources, long maxBytes, LongSupplier unixMs) {
+  /**
+   * Creates an empty index.
+   *
+   * @param store finds the newest version of a control key that was evicted, with its payload
+   */
+  CatalogueIndex(
+      Sources sources,
+      long maxBytes,
+      LongSupplier unixMs,
+      Function<byte[], @Nullable Version> store) {
+    long part = maxBytes / 32;
     this.sources = sources;
     this.unixMs = unixMs;
-    this.maxInstanceBytes = maxBytes / 4 * 3;
-    this.controls = new KeyTable<>(maxBytes / 8, Control::sizeBytes);
-    this.skipped = new KeyTable<>(maxBytes / 32, entry -> entry.reason().length());
-    this.history = new History.Writer(maxBytes / 16);
-    this.departures = new Departures(maxBytes / 32);
+    this.store = store;
+    this.shares = new Shares(23 * part, 4 * part);
+    this.history = new History.Writer(2 * part);
+    this.controls = new ControlTable(part);
+    this.skipped = new KeyTable<>(part, entry -> entry.reason().length());
+    this.departures = new Departures(part);
   }
 
-  /** Takes note of a put. The key is frozen from now on. */
+  /** Records a put. The key is frozen from now on. */
   public void put(byte[] key, byte[] value, long leaseId, long revision) {
     put(key, value, leaseId, revision, revision);
   }
 
   /**
-   * Takes note of what a key holds.
+   * Records what a key holds.
    *
    * @param revision that of the resulting change; no lower than that of the change before
    */
@@ -91,9 +104,9 @@ public final class CatalogueIndex {
             found == null ? null : new Instance(key, source, leaseId, modRevision, found);
         checkSize(instance == null ? 0 : instance.sizeBytes());
         setInstance(service, key, instance, revision);
-        Instance kept = instance(service, key);
-        if (kept != null && (kept.control() != null || InstanceRecord.mayBeOverridden(text))) {
-          enqueue(service, kept);
+        Instance listed = instance(service, key);
+        if (listed != null && (listed.control() != null || InstanceRecord.mayBeOverridden(text))) {
+          reconcileQueue.add(new InstanceName(service, listed.id()));
         }
       }
       skipped.remove(key);
@@ -110,7 +123,7 @@ public final class CatalogueIndex {
     }
   }
 
-  /** Takes note of a delete. */
+  /** Records a delete. */
   public void delete(byte[] key, long revision) {
     Source source = sources.of(key);
     if (source == null) {
@@ -161,6 +174,21 @@ public final class CatalogueIndex {
         || (entry != null && entry.modRevision() == modRevision);
   }
 
+  /** Returns whether a key may hold an instance, and it has none for that key. */
+  boolean lacksInstance(byte[] key) {
+    Source source = sources.of(key);
+    if (source == null || source.equals(Source.ALIVE) || source.equals(Source.CONTROL)) {
+      return false;
+    }
+    ServiceName service = serviceOf(source, key);
+    return service != null && instance(service, key) == null;
+  }
+
+  /** Removes all keys. */
+  void clear(long revision) {
+    keys().forEach(key -> delete(key, revision));
+  }
+
   /** Returns all keys that it has, also those that are not published yet. */
   List<byte[]> keys() {
     List<byte[]> keys = new ArrayList<>();
@@ -183,7 +211,15 @@ public final class CatalogueIndex {
 
   /** Returns whether a key was left out for lack of memory. */
   boolean isIncomplete() {
-    return incomplete;
+    return !shares.incomplete().isEmpty();
+  }
+
+  Shares shares() {
+    return shares;
+  }
+
+  Sources sources() {
+    return sources;
   }
 
   private @Nullable TreeReader<Instance> instancesOf(ServiceName name) {
@@ -200,35 +236,82 @@ public final class CatalogueIndex {
     return instances == null ? null : instances.get(key);
   }
 
+  private List<Instance> withId(InstanceName name) {
+    TreeReader<Instance> instances = instancesOf(name.service());
+    return instances == null ? List.of() : Service.withId(instances, name.id());
+  }
+
   private void setInstance(
       ServiceName service, byte[] key, @Nullable Instance next, long revision) {
-    Instance after = next;
-    if (after != null && !controls.isEmpty()) {
-      after =
-          after.with(
-              controls.get(new InstanceName(service, after.id()).controlKey().getBytes(UTF_8)));
+    Instance before = instance(service, key);
+    Instance after = next == null ? null : next.with(controlOf(service, next));
+    if (after != null && !fits(service, before, after)) {
+      shares.markIncomplete(service.namespace());
+      after = null; // its earlier address would be wrong
     }
-    replace(service, instance(service, key), after, revision);
+    replace(service, before, after, revision);
+
+    Control controlBefore = before == null ? null : before.control();
+    Control controlAfter = after == null ? null : after.control();
+    if (controlBefore != null) {
+      controls.put(controlBefore, withId(controlBefore.name()).isEmpty());
+    }
+    if (controlAfter != null) {
+      controls.put(controlAfter, false);
+    }
   }
 
+  private boolean fits(ServiceName service, @Nullable Instance before, Instance after) {
+    long bytes = growthBytes(service, before, after);
+    if (shares.fits(service.namespace(), bytes, Shares.Growth.ARRIVAL)) {
+      return true;
+    }
+    // A move between serving and standby puts the new key before it deletes the old one.
+    boolean isListed = before != null || !withId(new InstanceName(service, after.id())).isEmpty();
+    return isListed && shares.fits(service.namespace(), bytes, Shares.Growth.CHANGE);
+  }
+
+  private @Nullable Control controlOf(ServiceName service, Instance instance) {
+    if (controls.isEmpty()) {
+      return null;
+    }
+    byte[] key = ControlTable.keyOf(new InstanceName(service, instance.id()));
+    Control held = controls.get(key);
+    if (held != null || !controls.evictedIn().contains(service.namespace())) {
+      return held;
+    }
+    // It may be newer than the events so far; those that follow lead to the same value.
+    Version stored = store.apply(key);
+    if (stored == null) {
+      return null;
+    }
+    try {
+      String value = new String(Reload.valueOf(stored), UTF_8);
+      Control evicted = Decoders.control(service, key, value, stored.modRevision());
+      checkSize(evicted.sizeBytes());
+      return evicted;
+    } catch (MalformedException e) {
+      return null;
+    }
+  }
+
+  /** A drain or a weight always applies, even beyond the share of its namespace. */
   private void setControl(ServiceName service, byte[] key, @Nullable Control next, long revision) {
-    if (next == null) {
-      controls.remove(key);
+    InstanceName name = new InstanceName(service, KeyNames.lastSegment(key));
+    List<Instance> instances = withId(name);
+    Control control = next;
+    if (control == null) {
+      controls.remove(name);
     } else {
-      incomplete |= !controls.put(key, next);
-    }
-    TreeReader<Instance> instances = instancesOf(service);
-    if (instances != null) {
-      for (Instance instance : Service.withId(instances, KeyNames.lastSegment(key))) {
-        replace(service, instance, instance.with(controls.get(key)), revision);
-        enqueue(service, instance);
+      long bytes = (long) instances.size() * control.sizeBytes();
+      if (!shares.fits(service.namespace(), bytes, Shares.Growth.CHANGE)) {
+        control = control.withoutTexts();
       }
+      controls.put(control, instances.isEmpty());
     }
-  }
-
-  private void enqueue(ServiceName service, Instance instance) {
-    if (instance.ownerObeys()) {
-      reconcileQueue.add(new InstanceName(service, instance.id()));
+    for (Instance instance : instances) {
+      replace(service, instance, instance.with(control), revision);
+      reconcileQueue.add(name);
     }
   }
 
@@ -237,16 +320,11 @@ public final class CatalogueIndex {
   }
 
   private void replace(
-      ServiceName service, @Nullable Instance before, @Nullable Instance wanted, long revision) {
-    Instance after = wanted;
-    if (after != null && instanceBytes + growthBytes(service, before, after) > maxInstanceBytes) {
-      incomplete = true;
-      after = null; // its earlier address would be wrong
-    }
+      ServiceName service, @Nullable Instance before, @Nullable Instance after, long revision) {
     if (before == null && after == null) {
       return;
     }
-    instanceBytes += growthBytes(service, before, after);
+    shares.add(service.namespace(), growthBytes(service, before, after));
     ServiceEditor editor =
         edited.computeIfAbsent(service, name -> new ServiceEditor(name, published.service(name)));
     if (before != null) {
@@ -273,23 +351,32 @@ public final class CatalogueIndex {
       ServiceName service, @Nullable Instance before, @Nullable Instance after) {
     TreeReader<Instance> instances = instancesOf(service);
     long others = (instances == null ? 0 : instances.size()) - (before == null ? 0 : 1);
-    long own = others == 0 ? ServiceEditor.sizeBytes(service) : 0;
-    return (after == null ? 0 : own + after.sizeBytes())
-        - (before == null ? 0 : own + before.sizeBytes());
+    long serviceBytes = others == 0 ? ServiceEditor.sizeBytes(service) : 0;
+    return sizeBytes(after, serviceBytes) - sizeBytes(before, serviceBytes);
+  }
+
+  private static long sizeBytes(@Nullable Instance instance, long serviceBytes) {
+    if (instance == null) {
+      return 0;
+    }
+    Control control = instance.control();
+    return serviceBytes + instance.sizeBytes() + (control == null ? 0 : control.sizeBytes());
   }
 
   /**
-   * Takes note that all keys are about to be put again, as they are at a revision. What was left
-   * out gets another chance, and what came and went before that revision stays unknown.
+   * Records that all keys are about to be put again, as they are at a revision. What was left out
+   * gets another chance, and what came and went before that revision stays unknown.
    */
   void beginReload(long revision) {
-    incomplete = false;
+    shares.beginRefill();
+    controls.beginReload();
     history.missedUpTo(revision);
   }
 
   /** Returns the state after all puts and deletes so far. */
   public CatalogueView publish(long revision) {
     TreeEditor<Service> services = published.services().edit();
+    TreeEditor<ServiceName> spellings = published.spellings().edit();
     for (ServiceEditor editor : edited.values()) {
       byte[] name = editor.name().key();
       Service service = editor.freeze();
@@ -298,6 +385,7 @@ public final class CatalogueIndex {
       } else {
         services.put(name, service);
       }
+      updateSpelling(spellings, editor.name(), service != null);
     }
     edited.clear();
     published =
@@ -305,17 +393,31 @@ public final class CatalogueIndex {
             true,
             revision,
             services.freeze(),
+            spellings.freeze(),
             departures.publish(),
             controls.publish(),
+            controls.evictedIn(),
             skipped.publish(),
             history.publish(),
             instanceCount,
-            instanceBytes
-                + controls.bytes()
+            shares.usedBytes()
+                + controls.orphanBytes()
                 + skipped.bytes()
                 + history.bytes()
                 + departures.bytes(),
-            incomplete);
+            shares.publish());
     return published;
+  }
+
+  private static void updateSpelling(
+      TreeEditor<ServiceName> spellings, ServiceName name, boolean exists) {
+    if (name.equals(name.folded())) {
+      return;
+    }
+    if (exists) {
+      spellings.put(name.spellingKey(), name);
+    } else {
+      spellings.remove(name.spellingKey());
+    }
   }
 }

@@ -5,6 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.machine.mvcc.KeyRange;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,26 +20,32 @@ import org.jspecify.annotations.Nullable;
  * @param loaded false until the store has been read for the first time; nothing is known before
  * @param revision store revision of the newest change that it contains
  * @param services of all namespaces, by {@link ServiceName#key}; each has at least one instance
+ * @param spellings the names of the services that have a capital letter, by {@link
+ *     ServiceName#spellingKey}
  * @param vanished for the services that lost their last instance most lately, its departure; by the
  *     same keys
- * @param controls the operators' control keys, by key
+ * @param controls the operators' control keys, by key: all that have an instance, and the newest
+ *     others
+ * @param evictedControlsIn the namespaces in which the store may have further control keys
  * @param skipped the keys whose values do not decode, by key
  * @param history the latest changes of instances
  * @param instanceCount instances of all services, of any status
  * @param bytes estimate of the heap that it takes
- * @param incomplete whether keys are left out because of the limit of memory
+ * @param shares the memory that namespaces may still take
  */
 public record CatalogueView(
     boolean loaded,
     long revision,
     PersistentTree<Service> services,
+    PersistentTree<ServiceName> spellings,
     PersistentTree<Change> vanished,
     PersistentTree<Control> controls,
+    NamespaceSet evictedControlsIn,
     PersistentTree<Skipped> skipped,
     History history,
     long instanceCount,
     long bytes,
-    boolean incomplete) {
+    Shares.Snapshot shares) {
 
   /** The state before the store has been read. */
   public static final CatalogueView NOT_LOADED =
@@ -44,10 +56,49 @@ public record CatalogueView(
           PersistentTree.empty(),
           PersistentTree.empty(),
           PersistentTree.empty(),
+          NamespaceSet.EMPTY,
+          PersistentTree.empty(),
           History.EMPTY,
           0,
           0,
-          false);
+          Shares.Snapshot.UNLIMITED);
+
+  /** Returns whether any namespace {@link #isIncomplete}. */
+  public boolean incomplete() {
+    return !shares.incomplete().isEmpty();
+  }
+
+  /** Returns whether instances of a namespace are left out, since they exceed its share. */
+  public boolean isIncomplete(Namespace namespace) {
+    return shares.incomplete().contains(namespace);
+  }
+
+  /** Returns the namespaces that have control keys. */
+  public Set<Namespace> namespacesWithControls() {
+    Set<Namespace> namespaces = new HashSet<>(evictedControlsIn.named());
+    TreeValues.of(controls::cursor)
+        .forEach(control -> namespaces.add(control.service().namespace()));
+    return namespaces;
+  }
+
+  /** Returns the services whose names differ at most in case from a name, in their order. */
+  public List<Service> servicesInAnyCase(ServiceName name) {
+    List<Service> found = new ArrayList<>(1);
+    KeyRange keys = name.spellingKeys();
+    for (ServiceName spelling : TreeValues.of(() -> spellings.cursor(keys.from(), keys.to()))) {
+      addIfPresent(spelling, found);
+    }
+    addIfPresent(name.folded(), found);
+    found.sort(Comparator.comparing(service -> service.fullName().key(), Arrays::compareUnsigned));
+    return found;
+  }
+
+  private void addIfPresent(ServiceName name, List<Service> found) {
+    Service service = service(name);
+    if (service != null) {
+      found.add(service);
+    }
+  }
 
   /** Returns the service with exactly this name, or null. */
   public @Nullable Service service(ServiceName name) {

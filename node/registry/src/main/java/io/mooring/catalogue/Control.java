@@ -18,19 +18,27 @@ public record Control(
     String time,
     long modRevision) {
 
-  /** Returns its key in the store. */
-  public String key() {
-    return new InstanceName(service, id).controlKey();
+  /** The heap of this object, its name, the headers of its texts and its places in the tables. */
+  private static final int FIXED_BYTES = 400;
+
+  /** Returns the instance to which it applies. */
+  public InstanceName name() {
+    return new InstanceName(service, id);
   }
 
-  /** Estimates the heap of its texts. */
+  /** Returns its key in the store. */
+  public String key() {
+    return name().controlKey();
+  }
+
+  /** Returns what has an effect, for a namespace that has no memory for the explanation. */
+  Control withoutTexts() {
+    return new Control(service, id, drain, weight, "", "", "", modRevision);
+  }
+
+  /** Estimates its heap. The name and the id are also in its key. */
   public int sizeBytes() {
-    return 200
-        + 2
-            * (service.name().length()
-                + id.length()
-                + by.length()
-                + reason.length()
-                + time.length());
+    int nameChars = service.name().length() + id.length();
+    return FIXED_BYTES + 3 * nameChars + 2 * (by.length() + reason.length() + time.length());
   }
 }

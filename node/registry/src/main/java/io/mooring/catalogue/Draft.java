@@ -127,6 +127,11 @@ public final class Draft {
     return this;
   }
 
+  /** Returns whether its own status is drained, whatever a control key says. */
+  public boolean isDrainedByOwner() {
+    return Status.of(record.status()) == Status.DRAINED;
+  }
+
   public long leaseId() {
     return leaseId;
   }
@@ -204,9 +209,13 @@ public final class Draft {
    */
   public boolean fitsCatalogue() {
     int reasonBytes = Limits.INSTANCE_CHECKS * HealthCheck.MAX_REASON_CHARS;
+    return sizeBytes() <= Limits.CATALOGUE_ENTRY_BYTES - reasonBytes;
+  }
+
+  /** Returns the size of its key, value and checks: about the heap that the catalogue needs. */
+  public int sizeBytes() {
     return record.encode().getBytes(UTF_8).length
-            + name.standbyKey().getBytes(UTF_8).length
-            + checks().stream().mapToInt(HealthCheck::sizeBytes).sum()
-        <= Limits.CATALOGUE_ENTRY_BYTES - reasonBytes;
+        + name.standbyKey().getBytes(UTF_8).length
+        + checks().stream().mapToInt(HealthCheck::sizeBytes).sum();
   }
 }

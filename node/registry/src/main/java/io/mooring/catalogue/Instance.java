@@ -23,7 +23,7 @@ public final class Instance {
   public static final int DEFAULT_WEIGHT = 100;
 
   /** The heap of this object, its address, two array headers and its places in two trees. */
-  private static final int FIXED_BYTES = 184;
+  static final int FIXED_BYTES = 184;
 
   private final byte[] key;
   private final Source source;
@@ -140,7 +140,8 @@ public final class Instance {
 
   /** Returns its id within the service: the last segment of its key, or its address. */
   public String id() {
-    return source.idIsAddress() ? endpoint().address() : KeyNames.lastSegment(key);
+    String lastSegment = source.idIsAddress() ? "" : KeyNames.lastSegment(key);
+    return lastSegment.isEmpty() ? endpoint().address() : lastSegment;
   }
 
   /** Returns whether its key follows its control key, as those in the Java client's layout do. */

@@ -57,7 +57,8 @@ final class KeyNames {
   private static @Nullable String nameIn(Source source, String path) throws MalformedException {
     return switch (source.layout()) {
       case MOORING -> source.equals(Source.CONTROL) ? directory(path) : firstOfTwo(path);
-      case KRATOS, GO_MICRO, KITEX, HERTZ -> directory(path);
+      case KRATOS, KITEX, HERTZ -> directory(path);
+      case GO_MICRO -> withoutDomain(directory(path));
       case GO_ZERO, GRPC ->
           path.isEmpty() || path.contains("/") ? directory(path) : lastSegment(source.prefix());
       case DUBBO -> dubboInterface(path);
@@ -72,6 +73,8 @@ final class KeyNames {
           source.prefix() + (service.equals(lastSegment(source.prefix())) ? "" : service + "/");
       // A segment of the key may have dots itself, so the name does not tell where it is.
       case SKYDNS -> source.prefix();
+      // Any domain may come before the name.
+      case GO_MICRO -> source.prefix();
       default -> source.prefix() + service + "/";
     };
   }
@@ -82,6 +85,15 @@ final class KeyNames {
       throw new MalformedException("the key does not end with NAME/ID");
     }
     return path.substring(0, slash);
+  }
+
+  /** go-micro 2.9 and 3 put a domain before the name; a name itself never has a slash. */
+  private static String withoutDomain(String directory) throws MalformedException {
+    String name = directory.substring(directory.lastIndexOf('/') + 1);
+    if (name.isEmpty()) {
+      throw new MalformedException("the key does not end with NAME/ID");
+    }
+    return name;
   }
 
   /** Dubbo gives the directory of an application a key of its own. */
@@ -114,7 +126,10 @@ final class KeyNames {
     if (path.equals("config") || path.startsWith("arpa/in-addr/") || path.startsWith("arpa/ip6/")) {
       return null;
     }
-    List<String> labels = new ArrayList<>(List.of(directory(path).split("/", -1)));
+    // CoreDNS reads all keys below a name's directory, also the one that is the directory itself.
+    boolean isDirectory = path.length() > 1 && path.endsWith("/");
+    String directory = isDirectory ? path.substring(0, path.length() - 1) : directory(path);
+    List<String> labels = new ArrayList<>(List.of(directory.split("/", -1)));
     Collections.reverse(labels);
     return String.join(".", labels);
   }

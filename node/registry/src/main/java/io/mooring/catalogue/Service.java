@@ -78,6 +78,11 @@ public record Service(
         if (named != null) {
           found.add(named);
         }
+        // Of SkyDNS, the directory itself may be an instance, which is known by its address.
+        boolean isDirectory = rest.key().length == directory.size();
+        if (isDirectory && rest.value().id().equals(id)) {
+          found.add(rest.value());
+        }
       }
       from = end;
     }

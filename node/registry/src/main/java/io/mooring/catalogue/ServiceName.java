@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
+import java.util.Locale;
 
 /** The name of a service, which is unique within its namespace. */
 public record ServiceName(Namespace namespace, String name) {
@@ -20,6 +21,22 @@ public record ServiceName(Namespace namespace, String name) {
   /** Returns its place among the services of a view, where those of a namespace stand together. */
   public byte[] key() {
     return (namespace.isDefault() ? name : MARK + namespace.name() + MARK + name).getBytes(UTF_8);
+  }
+
+  /** Returns this name in lower case. */
+  public ServiceName folded() {
+    return new ServiceName(namespace, name.toLowerCase(Locale.ROOT));
+  }
+
+  /** Returns its place in a tree where the names stand together that differ only in case. */
+  byte[] spellingKey() {
+    return new ServiceName(namespace, folded().name + '\0' + name).key();
+  }
+
+  /** Returns the range of the {@link #spellingKey}s of this name in any case. */
+  KeyRange spellingKeys() {
+    return KeyRange.ofPrefix(
+        ByteString.copyFrom(new ServiceName(namespace, folded().name + '\0').key()));
   }
 
   /** Returns the range of the {@link #key}s of a namespace. */

@@ -1,17 +1,27 @@
 package io.mooring.dialect;
 
 import io.mooring.base.StartException;
+import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Namespace;
 import io.mooring.config.DialectSettings;
 import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.function.Consumer;
 
 /** The protocol of another registry, found by {@link ServiceLoader}. */
 public interface Dialect {
 
   /** Returns the same word as its {@link Flags}. */
   String name();
+
+  /**
+   * Ends this protocol's own kind of drain in one of its instances, for a request through any door.
+   * A drain that the instance's program reports stays. Any thread.
+   */
+  default void undrain(Draft own) {}
 
   /** Creates what the loops of one member share. It opens nothing that must be closed. */
   ApiFactory open(Settings settings);
@@ -61,5 +71,14 @@ public interface Dialect {
       }
     }
     throw new StartException("listen-" + name + ": the protocol is not on the class path");
+  }
+
+  /** Returns {@link #undrain} of each protocol by its name, also of those that do not listen. */
+  static Map<String, Consumer<Draft>> undrainers() {
+    Map<String, Consumer<Draft>> all = new HashMap<>();
+    for (Dialect dialect : ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader())) {
+      all.put(dialect.name(), dialect::undrain);
+    }
+    return Map.copyOf(all);
   }
 }

@@ -41,10 +41,8 @@ public final class FoldedNames {
     Table table = newest;
     if (table == null || table.view != view || !table.namespace.equals(namespace)) {
       SortedMap<String, List<Service>> services = new TreeMap<>();
-      for (TreeCursor<Service> all = view.servicesIn(namespace); all.next(); ) {
-        services
-            .computeIfAbsent(fold(all.value().name()), any -> new ArrayList<>(1))
-            .add(all.value());
+      for (Service service : view.servicesOf(namespace)) {
+        services.computeIfAbsent(fold(service.name()), any -> new ArrayList<>(1)).add(service);
       }
       table = new Table(view, namespace, Collections.unmodifiableSortedMap(services));
       newest = table;
@@ -54,7 +52,7 @@ public final class FoldedNames {
 
   /** Returns the services with a name in any case. */
   public List<Service> named(CatalogueView view, Namespace namespace, String name) {
-    return in(view, namespace).getOrDefault(fold(name), List.of());
+    return view.servicesInAnyCase(new ServiceName(namespace, name));
   }
 
   /** Returns the revision at which a service with a name in any case last vanished; or 0. */

@@ -1,10 +1,14 @@
 package io.mooring.dialect;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.control.Ownership;
 import io.mooring.catalogue.store.Requester;
@@ -12,7 +16,10 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * What one dialect does to instances, under the rule of {@link Ownership}. Each call checks the
@@ -21,12 +28,21 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class InstanceAccess {
 
+  /** A renewal cannot wait for a leader, and its client must try another member in time. */
+  private static final long RENEWAL_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A write waits for an election, but not for a majority that is lost. */
+  private static final long WRITE_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(4);
+
   private final String door;
+  private final Set<String> dialects;
   private final VertxLoop loop;
   private final Catalogue catalogue;
   private final ProbePolicy policy;
   private final InstanceRegistrar registrar;
+  private final ControlKeys controlKeys;
   private final StoreAccess store;
+  private final LongSupplier leaderlessNs;
 
   InstanceAccess(
       String door,
@@ -35,11 +51,57 @@ public final class InstanceAccess {
       InstanceRegistrar registrar,
       StoreAccess store) {
     this.door = door;
+    this.dialects = member.undrainers().keySet();
     this.loop = loop;
     this.catalogue = member.catalogue();
     this.policy = member.policy();
     this.registrar = registrar;
+    this.controlKeys = new ControlKeys(registrar, member.undrainers());
     this.store = store;
+    this.leaderlessNs = member.leaderlessNs();
+  }
+
+  /**
+   * Returns the name under which to find or register an instance, for a protocol in which the case
+   * of a service's name does not count. Its clients see one service in all spellings, and so the
+   * other doors must see one, too: a new instance joins the spelling that a dialect uses already.
+   * An instance keeps its key, and so does one whose requester may write no other.
+   */
+  public Future<InstanceName> resolve(Requester requester, InstanceName name) {
+    InstanceName respelled = respell(catalogue.view(), name);
+    return respelled.equals(name)
+        ? Future.succeededFuture(name)
+        : requireWrite(requester, respelled).map(respelled).otherwise(name);
+  }
+
+  private InstanceName respell(CatalogueView view, InstanceName name) {
+    if (view.spellings().size() == 0 && name.service().equals(name.service().folded())) {
+      return name;
+    }
+    if (view.instance(name) != null) {
+      return name;
+    }
+    InstanceName joined = name;
+    for (Service service : view.servicesInAnyCase(name.service())) {
+      InstanceName other = new InstanceName(service.fullName(), name.id());
+      Instance instance = view.instance(other);
+      if (instance != null && instance.origin().via().equals(door)) {
+        return other;
+      }
+      if (instance == null && view.service(joined.service()) == null && hasDialect(service)) {
+        joined = other;
+      }
+    }
+    return joined;
+  }
+
+  private boolean hasDialect(Service service) {
+    for (Instance instance : service.allInstances()) {
+      if (dialects.contains(instance.origin().via())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Fails unless the requester may write an instance, whether or not it exists. */
@@ -62,7 +124,8 @@ public final class InstanceAccess {
       InstanceName name,
       List<HealthCheck> checks,
       InstanceRegistrar.Registration registration) {
-    return admit(requester, name, checks)
+    return requireLeader(WRITE_LEADERLESS_NS)
+        .compose(led -> admit(requester, name, checks))
         .compose(admitted -> registrar.register(requester, name, door, registration))
         .compose(this::published);
   }
@@ -83,8 +146,8 @@ public final class InstanceAccess {
           unusedLease.set(wanted == null ? leaseId : 0);
           return wanted;
         };
-    return registrar
-        .update(requester, name, door, observed)
+    return requireLeader(WRITE_LEADERLESS_NS)
+        .compose(led -> registrar.update(requester, name, door, observed))
         .compose(
             existed ->
                 existed && unusedLease.get() != 0
@@ -95,12 +158,26 @@ public final class InstanceAccess {
 
   /** Removes an instance of any protocol, and returns false if there is none. */
   public Future<Boolean> deregister(Requester requester, InstanceName name) {
-    return registrar.deregister(requester, name, door).compose(this::published);
+    return requireLeader(WRITE_LEADERLESS_NS)
+        .compose(led -> registrar.deregister(requester, name, door))
+        .compose(this::published);
+  }
+
+  /**
+   * Ends the drains of an instance, through whichever doors they were made; see {@link
+   * ControlKeys}. An operator's drain also needs the permission for the control key.
+   */
+  public Future<ControlKeys.Undrain> undrain(Requester requester, InstanceName name) {
+    return requireLeader(WRITE_LEADERLESS_NS)
+        .compose(led -> requireWrite(requester, name))
+        .compose(allowed -> controlKeys.undrain(requester, name))
+        .compose(this::published);
   }
 
   /** Renews the lease of an instance, and returns false if it has expired. */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
-    return registrar.renewLease(requester, leaseId);
+    return requireLeader(RENEWAL_LEADERLESS_NS)
+        .compose(led -> registrar.renewLease(requester, leaseId));
   }
 
   /** Renews a TTL check and sets its status; returns false if there is no such check. */
@@ -111,9 +188,15 @@ public final class InstanceAccess {
       HealthCheck.State state,
       String reason) {
     Instance known = catalogue.view().instance(name);
-    return registrar
-        .renewCheck(requester, name, known, checkId, state, reason)
+    return requireLeader(RENEWAL_LEADERLESS_NS)
+        .compose(led -> registrar.renewCheck(requester, name, known, checkId, state, reason))
         .compose(this::published);
+  }
+
+  private Future<Void> requireLeader(long maxLeaderlessNs) {
+    return leaderlessNs.getAsLong() > maxLeaderlessNs
+        ? Future.failedFuture(EtcdError.NO_LEADER.exception())
+        : Future.succeededFuture();
   }
 
   private <T> Future<T> published(T result) {

@@ -8,8 +8,8 @@ import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Draft;
-import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
@@ -20,15 +20,17 @@ import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
-import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
@@ -41,19 +43,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RegistryAccess {
 
-  private static final WireError NOT_WHOLE =
-      new TransportError(
-          Code.UNAVAILABLE,
-          "mooring: the catalogue is still loading, or is beyond --catalogue-max-bytes");
+  private static final WireError LOADING =
+      new TransportError(Code.UNAVAILABLE, "mooring: the catalogue is still loading");
 
   /** The parts of the member that all loops share. */
   public record Shared(
-      long memberId,
       Consensus consensus,
       LongSupplier leaderlessNs,
       LongUnaryOperator sinceOutageNs,
       Catalogue catalogue,
       ProbePolicy policy,
+      Map<String, Consumer<Draft>> undrainers,
       ReaderPool readers,
       IntSupplier maxConnections) {}
 
@@ -64,16 +64,6 @@ public final class RegistryAccess {
       this(view, reader, Selection.of(reader::mayRead));
     }
 
-    /**
-     * Returns this, or throws if instances are left out: no list and no "unknown" is right then.
-     */
-    public Reading whole() {
-      if (view.incomplete()) {
-        throw NOT_WHOLE.exception();
-      }
-      return this;
-    }
-
     /** Returns the instances of services that the caller may see. */
     public List<Named> instances(List<Service> services) {
       List<Named> all = new ArrayList<>();
@@ -81,23 +71,6 @@ public final class RegistryAccess {
         selection.forEach(service, instance -> all.add(new Named(service.fullName(), instance)));
       }
       return all;
-    }
-
-    /** Returns a text that is equal for two readings only if they see the same of services. */
-    public String version(List<Service> services) {
-      StringBuilder version = new StringBuilder();
-      for (Service service : services) {
-        version.append(service.revision()).append(',');
-        if (selection.count(service).total() != service.tally().total()) {
-          version.append(user());
-        }
-      }
-      return version.toString();
-    }
-
-    /** Returns a text that is equal for two readings only if they see the same of everything. */
-    public String version() {
-      return view.revision() + "," + user();
     }
 
     /** Returns the instances of a service that the caller may see. */
@@ -117,6 +90,19 @@ public final class RegistryAccess {
       return selection.view(change, namespace, null);
     }
 
+    /** Returns why an operator has drained an instance; empty unless the caller may read that. */
+    public String drainReason(Instance instance) {
+      Control control = instance.control();
+      boolean visible =
+          control != null && control.drain() && reader.mayRead(Keys.key(control.key()).range());
+      return control != null && visible ? control.reason() : "";
+    }
+
+    private boolean mayReadControls(Service service) {
+      String prefix = new InstanceName(service.fullName(), "").controlKey();
+      return reader.mayRead(Keys.prefix(prefix).range());
+    }
+
     /** Returns the name of the caller's user; empty while users are off. */
     public String userName() {
       return reader.user();
@@ -129,22 +115,20 @@ public final class RegistryAccess {
 
     /** Returns what is equal for two readings only if they see the same of everything. */
     public Version versionOfAll() {
-      return new Version(List.of(view.revision()), permissions());
+      return new Version(List.of(view.revision()), view.shares().refillCount(), permissions());
     }
 
     /**
      * Returns what is equal for two readings only if they see the same of some services. Callers
-     * that may see all of their instances share a version, whatever else they may read.
+     * that may see all of their instances and control keys share a version, whatever else they may
+     * read.
      */
     public Version versionOf(List<Service> services) {
-      boolean seesAll = services.stream().allMatch(selection::hasAll);
+      boolean seesAll =
+          services.stream()
+              .allMatch(service -> selection.hasAll(service) && mayReadControls(service));
       List<Long> revisions = services.stream().map(Service::revision).toList();
-      return new Version(revisions, seesAll ? null : permissions());
-    }
-
-    /** Returns a text that stands for the caller's permissions. */
-    public String user() {
-      return reader.view().auth().revision() + ":" + reader.user();
+      return new Version(revisions, view.shares().refillCount(), seesAll ? null : permissions());
     }
   }
 
@@ -156,7 +140,8 @@ public final class RegistryAccess {
    *
    * @param permissions null if the answer is the same for all callers that see everything in it
    */
-  public record Version(List<Long> revisions, @Nullable Permissions permissions) {}
+  public record Version(
+      List<Long> revisions, long refillCount, @Nullable Permissions permissions) {}
 
   /** An instance, and the exact name of its service. */
   public record Named(ServiceName service, Instance instance) {
@@ -168,7 +153,7 @@ public final class RegistryAccess {
   private final VertxLoop loop;
   private final Shared member;
   private final CatalogueService service;
-  private final InstanceRegistrar registrar;
+
   private final StoreAccess store;
   private final InstanceAccess instances;
 
@@ -187,13 +172,9 @@ public final class RegistryAccess {
     this.loop = loop;
     this.member = member;
     this.service = service;
-    this.registrar = registrar;
+
     this.store = store;
     this.instances = new InstanceAccess(dialect, loop, member, registrar, store);
-  }
-
-  public InstanceRegistrar registrar() {
-    return registrar;
   }
 
   public InstanceAccess instances() {
@@ -213,10 +194,6 @@ public final class RegistryAccess {
   public int maxWaiting() {
     int connections = member.maxConnections.getAsInt();
     return Math.min(Limits.DIALECT_WAITING, connections - connections / 4);
-  }
-
-  public boolean isLeader() {
-    return leaderId() == member.memberId;
   }
 
   /** Returns 0 while this member knows no leader. */
@@ -252,14 +229,27 @@ public final class RegistryAccess {
     return member.consensus.view().compactRevision();
   }
 
-  /** Returns the newest view, which may lag or not be whole. No permission is checked. */
+  /** Returns the newest view, which may lag. No permission is checked. */
   public CatalogueView view() {
     return member.catalogue.view();
   }
 
   /** Authenticates a requester, and reads the catalogue for it. Fails until that is loaded. */
   public Future<Reading> read(Requester requester, Consistency consistency) {
-    return readWhatFits(requester.context(), consistency == Consistency.LINEARIZABLE);
+    return service
+        .reader(requester.context())
+        .compose(
+            reader ->
+                caughtUp(requester, consistency)
+                    .compose(done -> member.catalogue.current(loop))
+                    .map(view -> new Reading(loaded(view), reader)));
+  }
+
+  private Future<?> caughtUp(Requester requester, Consistency consistency) {
+    return switch (consistency) {
+      case LOCAL -> Future.succeededFuture();
+      case LINEARIZABLE -> member.consensus.linearizable(loop, requester.context().deadlineNs());
+    };
   }
 
   /**
@@ -268,80 +258,24 @@ public final class RegistryAccess {
    * @throws io.mooring.api.error.EtcdException if its user is gone
    */
   public Reading refresh(Reading earlier) {
-    return again(earlier.reader());
+    return refresh(earlier.reader());
   }
 
   /** Returns what {@link #refresh refreshes} a reading, without keeping its view on the heap. */
   public Supplier<Reading> refresher(Reading earlier) {
     CatalogueService.Reader reader = earlier.reader();
-    return () -> again(reader);
+    return () -> refresh(reader);
   }
 
-  /**
-   * Authenticates a caller, and reads the catalogue for it. Fails unless that is whole.
-   *
-   * @param sure whether it must have every write that the cluster has confirmed, which needs a
-   *     leader; otherwise it has all that this member has applied
-   */
-  public Future<Reading> read(CallContext context, boolean sure) {
-    return readWhatFits(context, sure).map(Reading::whole);
-  }
-
-  /** Like {@link #read}, for what must go on when the catalogue is beyond its limit. */
-  public Future<Reading> readWhatFits(CallContext context, boolean sure) {
-    return service
-        .reader(context)
-        .compose(
-            reader -> {
-              Future<?> applied =
-                  sure
-                      ? member.consensus.linearizable(loop, context.deadlineNs())
-                      : Future.succeededFuture();
-              return applied
-                  .compose(done -> member.catalogue.current(loop))
-                  .map(view -> new Reading(loaded(view), reader));
-            });
-  }
-
-  /**
-   * Reads the newest view, with the permissions that the caller of an earlier reading has now.
-   *
-   * @throws EtcdException if its user is gone, or the catalogue is not loaded
-   */
-  public Reading again(CatalogueService.Reader earlier) {
+  private Reading refresh(CatalogueService.Reader earlier) {
     return new Reading(loaded(view()), service.refresh(earlier));
   }
 
   private static CatalogueView loaded(CatalogueView view) {
     if (!view.loaded()) {
-      throw NOT_WHOLE.exception();
+      throw LOADING.exception();
     }
     return view;
-  }
-
-  /** As {@link InstanceRegistrar#edit}; it completes when this member's catalogue has the edit. */
-  public Future<Boolean> edit(CallContext context, InstanceName name, InstanceRegistrar.Edit edit) {
-    InstanceRegistrar.Edit withinLimit =
-        stored -> {
-          Draft wanted = edit.apply(stored);
-          if (stored == null && wanted != null && view().incomplete()) {
-            throw NOT_WHOLE.exception();
-          }
-          return wanted;
-        };
-    return registrar.edit(context, name, withinLimit).compose(this::published);
-  }
-
-  /** Completes with a result when the catalogue has all that this member has applied. */
-  public <T> Future<T> published(T result) {
-    return member.catalogue.current(loop).map(result);
-  }
-
-  /** Fails unless the caller may write an instance, and the member may run the probes of checks. */
-  public Future<?> admit(CallContext context, InstanceName name, List<HealthCheck> checks) {
-    return registrar
-        .mayEdit(context, name)
-        .compose(allowed -> member.policy.admit(loop.context(), checks));
   }
 
   /** Makes any text a name or an id, by percent-encoding what a key's segment cannot hold. */

@@ -1,8 +1,6 @@
 package io.mooring.dialect;
 
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
-import io.mooring.api.etcdserverpb.TxnRequest;
-import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
@@ -10,15 +8,12 @@ import io.mooring.catalogue.store.Transactions;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Caller;
-import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.LeaseService;
 import io.mooring.service.call.AccessControl;
-import io.mooring.service.call.CallContext;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
-import java.util.function.Supplier;
 
 /** Keys and leases, for a protocol that has more than instances. Confined to a client loop. */
 public final class StoreAccess {
@@ -104,51 +99,5 @@ public final class StoreAccess {
   public Future<KeyWatch> watch(
       Requester requester, Keys keys, long fromRevision, KeyWatch.Listener listener) {
     return KeyWatch.open(client, requester, keys, fromRevision, listener);
-  }
-
-  /** Fails unless the caller may read, or else write, some keys. */
-  public Future<?> allow(CallContext context, KeyRange keys, boolean writing) {
-    // With users, a member that lags must not go by a permission that has been revoked.
-    Supplier<Access> wanted = () -> writing ? Access.writing(keys) : Access.reading(keys);
-    return writing && access.enabled()
-        ? access.linearizable(context, wanted)
-        : access.local(context, wanted);
-  }
-
-  /** Returns whether the caller has the role root, as all have while users are off. */
-  public Future<Boolean> isRoot(CallContext context) {
-    return access.local(context, () -> Access.need(Access.Need.ROOT)).map(true).otherwise(false);
-  }
-
-  /** Returns the name of the caller's user; empty while users are off. */
-  public Future<String> user(CallContext context) {
-    return access
-        .local(context, () -> Access.need(Access.Need.USER))
-        .compose(view -> access.authenticate(context))
-        .map(Caller::user);
-  }
-
-  public Future<TxnResponse> txn(CallContext context, TxnRequest request) {
-    return client.txn(context, request);
-  }
-
-  /** Returns the id of a new lease. */
-  public Future<Long> grant(CallContext context, long ttlSeconds) {
-    return client.grant(context, ttlSeconds);
-  }
-
-  /** Ends a lease without keys. It never fails: such a lease would expire anyway. */
-  public Future<Void> release(CallContext context, long leaseId) {
-    return leases
-        .revoke(context, LeaseRevokeRequest.newBuilder().setID(leaseId).build())
-        .onSuccess(ReplyBuffer::close)
-        .<Void>mapEmpty()
-        .otherwiseEmpty();
-  }
-
-  /** Watches keys that the caller may read, from a revision above 0. The caller closes it. */
-  public Future<LocalClient.Watch> watch(
-      CallContext context, KeyRange keys, long fromRevision, LocalClient.WatchListener listener) {
-    return client.open(context, keys).map(session -> session.watch(keys, fromRevision, listener));
   }
 }

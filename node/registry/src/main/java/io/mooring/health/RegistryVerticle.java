@@ -8,6 +8,7 @@ import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.control.OrphanedControls;
 import io.mooring.catalogue.control.Reconciler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
@@ -50,6 +51,7 @@ public final class RegistryVerticle extends VerticleBase {
   private record Started(
       Loop loop,
       Reconciler reconciler,
+      OrphanedControls orphans,
       HealthChecker checker,
       Prober prober,
       MemberSurvey survey) {}
@@ -81,10 +83,12 @@ public final class RegistryVerticle extends VerticleBase {
         new Started(
             loop,
             new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
+            new OrphanedControls(loop, parts.catalogue, registrar),
             new HealthChecker(loop, parts, registrar, prober, guard),
             prober,
             new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));
     all.reconciler.start();
+    all.orphans.start();
     all.checker.open();
     all.survey.start();
     started = all;
@@ -96,6 +100,7 @@ public final class RegistryVerticle extends VerticleBase {
     Started all = started;
     started = null;
     if (all != null) {
+      all.orphans.stop();
       all.checker.close();
       all.survey.close();
     }
@@ -149,7 +154,8 @@ public final class RegistryVerticle extends VerticleBase {
                 .catalogue
                 .current(all.loop)
                 .compose(view -> all.reconciler.idle())
-                .compose(idle -> all.checker.idle()));
+                .compose(idle -> all.orphans.sweepIfDue())
+                .compose(swept -> all.checker.idle()));
   }
 
   private <T> Future<T> onLoop(Loop caller, Function<Started, Future<T>> work) {

@@ -6,6 +6,7 @@ import static io.mooring.catalogue.Keys.instances;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.testing.Covers;
 import io.mooring.base.Limits;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.config.catalogue.Layout;
@@ -120,6 +121,57 @@ class CatalogueIndexTest {
     assertThat(keys.delete(Keys.control("pay", "h:0")).view().bytes())
         .as("only the history and the last departure are left")
         .isLessThanOrEqualTo(6 << 10);
+  }
+
+  @Test
+  @Covers("G9")
+  void aNamespaceThatRunsAwayLeavesTheOthersTheirInstancesAndCapacity() {
+    Keys keys = new Keys(1 << 20);
+    for (int i = 0; i < 1_500; i++) {
+      keys.register("pay", "h:" + i); // more than half of the catalogue
+    }
+    for (int i = 0; i < 5_000; i++) {
+      keys.put("/namespaces/test/services/load/" + i, Keys.own("load", "h:1", ""));
+    }
+    for (int i = 0; i < 20; i++) {
+      assertThat(keys.view().shares().admits(Namespace.DEFAULT, 500)).isTrue();
+      keys.register("cart", "h:" + i);
+    }
+    CatalogueView view = keys.view();
+
+    assertThat(view.isIncomplete(Namespace.of("test"))).isTrue();
+    assertThat(view.shares().admits(Namespace.of("test"), 500)).isFalse();
+    assertThat(view.isIncomplete(Namespace.DEFAULT)).isFalse();
+    assertThat(view.service(ServiceName.of("pay")).tally().total()).isEqualTo(1_500);
+    assertThat(view.service(ServiceName.of("cart")).tally().total()).isEqualTo(20);
+    assertThat(instances(view)).contains("load 0 UP").doesNotContain("load 4999 UP");
+    assertThat(view.bytes()).isLessThanOrEqualTo(1 << 20);
+  }
+
+  @Test
+  void aListedInstanceOfAFullNamespaceStaysListedWhenItGoesDown() {
+    Keys keys = new Keys(64 << 10);
+    for (int i = 0; i < 500; i++) {
+      keys.register("pay", "h:" + i);
+    }
+    keys.put("/mooring/registry/standby/pay/h:0", Keys.own("pay", "h:0", ",'status':'DOWN'"));
+
+    assertThat(instances(keys.delete("/services/pay/h:0").view())).contains("pay h:0 DOWN");
+  }
+
+  @Test
+  void servicesAreFoundInAnyCase() {
+    Keys keys = new Keys().register("pay", "h:1").register("Pay", "h:1").register("PAYx", "h:1");
+    keys.register("PAY", "h:1").put("/namespaces/a/services/pAy/1", Keys.own("pAy", "h:1", ""));
+    assertThat(keys.view().servicesInAnyCase(ServiceName.of("pAY")))
+        .map(Service::name)
+        .containsExactly("PAY", "Pay", "pay");
+
+    CatalogueView view = keys.delete("/services/PAY/h:1").delete("/services/pay/h:1").view();
+    assertThat(view.servicesInAnyCase(ServiceName.of("pay")))
+        .map(Service::name)
+        .containsExactly("Pay");
+    assertThat(view.spellings().size()).isEqualTo(3);
   }
 
   @Test

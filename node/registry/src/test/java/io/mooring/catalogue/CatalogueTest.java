@@ -10,6 +10,7 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.testing.Covers;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.apply.EventBatch;
 import io.mooring.config.catalogue.Source;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -54,7 +56,7 @@ class CatalogueTest {
   private void start(long maxBytes, Supplier<View> views) {
     catalogue =
         new Catalogue(
-            new Catalogue.Settings(Source.DEFAULTS, maxBytes), views, () -> 0, "catalogue");
+            new Catalogue.Settings(Source.DEFAULTS, maxBytes, 0), views, () -> 0, "catalogue");
     catalogue.start(store.driver::addEventSink);
   }
 
@@ -222,11 +224,62 @@ class CatalogueTest {
     register(store, "b");
     store.run();
     assertThat(current().incomplete()).isTrue();
+    long reloads = catalogue.reloads();
 
-    delete(store, "/services/pay/a");
-    store.run();
+    // In parts, which the queue of events holds.
+    for (int i = 499; i >= 0; i--) {
+      delete(store, "/services/pay/a" + i);
+      store.run();
+      current();
+    }
 
     await().until(() -> !catalogue.view().incomplete());
     assertThat(instances(catalogue.view())).containsExactly("pay b UP");
+    assertThat(catalogue.reloads()).as("a reload would reset all followers").isEqualTo(reloads);
+  }
+
+  @Test
+  @Covers("G5")
+  void oldDrainsDisplaceNoInstanceAndStillHoldWhenTheirInstanceReturns() throws Exception {
+    start(1 << 20);
+    for (int i = 0; i < 1_000; i++) {
+      put(store, Keys.control("pay", "gone" + i), "{\"drain\":true}");
+    }
+    register(store, "a");
+    store.run();
+    assertThat(current().incomplete()).isFalse();
+    assertThat(current().controls().get(Keys.bytes(Keys.control("pay", "gone0")))).isNull();
+
+    register(store, "gone0");
+    store.run();
+
+    assertThat(instances(current())).containsExactly("pay a UP", "pay gone0 DRAINED");
+    assertThat(current().bytes()).isLessThan(64 << 10);
+  }
+
+  @Test
+  @Covers("G9")
+  void aStartLeavesOutOnlyTheNewestInstancesOfTheLargestNamespace() throws Exception {
+    // The keys of the large namespace are the older ones, and their order is against their age.
+    for (int i = 999; i >= 500; i--) {
+      put(store, "/namespaces/test/services/load/" + i, Keys.own("load", "h:1", ""));
+    }
+    for (int i = 0; i < 100; i++) {
+      register(store, "i" + i);
+    }
+    store.run();
+    start(64 << 10);
+    CatalogueView view = current();
+
+    assertThat(view.service(ServiceName.of("pay")).tally().total()).isEqualTo(100);
+    assertThat(view.shares().incomplete().named()).containsExactly(Namespace.of("test"));
+    Service load = view.service(new ServiceName(Namespace.of("test"), "load"));
+    assertThat(load.tally().total()).isGreaterThan(50);
+    assertThat(load.allInstances())
+        .map(Instance::id)
+        .isEqualTo(
+            IntStream.range(1_000 - load.tally().total(), 1_000)
+                .mapToObj(Integer::toString)
+                .toList());
   }
 }

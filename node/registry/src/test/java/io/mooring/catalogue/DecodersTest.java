@@ -115,6 +115,23 @@ class DecodersTest {
   }
 
   @Test
+  void goMicroWithADomainBeforeTheName() {
+    assertThat(decoded("/micro/registry/micro/greeter/g1", "{'nodes':[{'address':'h:1'}]}"))
+        .startsWith("go-micro greeter g1 UP h:1 ");
+  }
+
+  @Test
+  void aDirectoryOfSkyDnsIsAnInstanceThatIsKnownByItsAddress() {
+    String value = "{'host':'h','port':1}";
+    assertThat(decoded("/skydns/test/apex/", value)).startsWith("skydns apex.test h:1 UP h:1 ");
+
+    Keys keys = new Keys().put("/skydns/test/apex/", value).put("/skydns/test/apex/x", value);
+    keys.put(Keys.control("apex.test", "h:1"), "{'drain':true}");
+    assertThat(Keys.instances(keys.view()))
+        .containsExactly("apex.test h:1 DRAINED", "apex.test x UP");
+  }
+
+  @Test
   void kitexAndHertz() {
     assertThat(
             decoded(

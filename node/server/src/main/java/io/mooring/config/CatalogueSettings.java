@@ -16,9 +16,14 @@ import java.util.stream.Stream;
  * @param sources the default prefixes, and those that the operator has added
  * @param maxBytes limit of its heap; 0 for a part of the member's heap
  * @param probedNetworks where health checks may connect; none turns probes off
+ * @param orphanRetentionNs how long a control key outlasts its instance; 0 for ever
  */
 public record CatalogueSettings(
-    boolean enabled, List<Source> sources, long maxBytes, List<Network> probedNetworks) {
+    boolean enabled,
+    List<Source> sources,
+    long maxBytes,
+    List<Network> probedNetworks,
+    long orphanRetentionNs) {
 
   private static final long MIN_BYTES = 64 << 10;
 
@@ -37,7 +42,8 @@ public record CatalogueSettings(
         settings.get("catalogue").isTrue(),
         sources(prefixes.list(), prefixes::refuse),
         maxBytes,
-        networks(settings));
+        networks(settings),
+        settings.get("orphaned-control-retention").durationNs());
   }
 
   private static List<Network> networks(Settings settings) {

@@ -70,6 +70,11 @@ public final class FlagCatalogue {
     honoured("data-dir", Kind.FILE, "", "data directory (default <name>.mooring)");
     honoured("config-file", Kind.FILE, "", "YAML or JSON file of settings; flags win over it");
     honoured(
+        "preset",
+        Kind.TEXT,
+        "",
+        "registry: defaults for history, expiry guard and control keys of a registry");
+    honoured(
         "listen-client-urls",
         Kind.URLS,
         "http://localhost:2379",
@@ -267,6 +272,11 @@ public final class FlagCatalogue {
         "",
         "further prefixes as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc");
     honoured("catalogue-max-bytes", Kind.BYTES, "0", "heap for the catalogue; 0: 1/8 of the heap");
+    honoured(
+        "orphaned-control-retention",
+        Kind.DURATION,
+        "0s",
+        "remove a drain or weight whose instance has been gone for so long; 0: never");
     honoured(
         "health-check-networks",
         Kind.LIST,

@@ -30,6 +30,7 @@ public record Setting(
     FLAG,
     ENVIRONMENT,
     FILE,
+    PRESET,
     DEFAULT
   }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of all layers together. A flag on the command line wins over the environment, the
- * environment over the file, and the file over the default. A value that loses is noted.
+ * environment over the file, the file over a preset, and that over the default. A value that loses
+ * is noted.
  */
 public final class Settings {
 
@@ -54,6 +56,7 @@ public final class Settings {
           .forEach((name, value) -> settings.put(name, value, Source.FILE, file.toString()));
     }
     settings.addCertsDirectory();
+    settings.addPreset();
     settings.checkTreatment();
     return settings;
   }
@@ -132,6 +135,11 @@ public final class Settings {
                 put(name, value, directory.source(), origin);
               }
             });
+  }
+
+  private void addPreset() {
+    String origin = "preset " + get("preset").text().toLowerCase(Locale.ROOT);
+    Preset.impliedBy(this).forEach((name, value) -> put(name, value, Source.PRESET, origin));
   }
 
   private void put(String name, String value, Source source, String origin) {

@@ -2,13 +2,7 @@ package io.mooring.catalogue.control;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.MemberInfo;
-import io.mooring.catalogue.store.Decision;
 import io.mooring.catalogue.store.Keys;
-import io.mooring.catalogue.store.Read;
-import io.mooring.catalogue.store.Requester;
-import io.mooring.catalogue.store.StoredKey;
-import io.mooring.catalogue.store.Transaction;
-import io.mooring.catalogue.store.Transactions;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
@@ -28,12 +22,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * What the catalogue's API needs of the member: who may read which keys, the time of leases, and
- * writes of control keys. Those go through the KV service with the caller's own credentials.
+ * What the catalogue's API needs of the member: who may read or write which keys, and the time of
+ * leases.
  *
  * <p>One for each client loop, and confined to it.
  */
@@ -50,19 +43,16 @@ public final class CatalogueService {
   private final MemberInfo member;
   private final Consensus consensus;
   private final AccessControl access;
-  private final Transactions transactions;
+
   private final LeaseClient leases;
 
   public CatalogueService(
-      MemberInfo member,
-      Consensus consensus,
-      AccessControl access,
-      Transactions transactions,
-      LeaseClient leases) {
+      MemberInfo member, Consensus consensus, AccessControl access, LeaseClient leases) {
+
     this.member = member;
     this.consensus = consensus;
     this.access = access;
-    this.transactions = transactions;
+
     this.leases = leases;
   }
 
@@ -151,40 +141,6 @@ public final class CatalogueService {
     }
     Access writing = Access.writing(Keys.key(key).range());
     return access.callerWith(context, view, writing).map(caller -> new Reader(caller, view));
-  }
-
-  /**
-   * Changes a key without losing what someone else writes meanwhile.
-   *
-   * @param edit from the old value to the new one; an empty text stands for no key
-   */
-  public Future<Void> edit(CallContext context, String key, UnaryOperator<String> edit) {
-    Read control = Read.key(key);
-    return transactions
-        .update(
-            Requester.of(context),
-            "the control key",
-            List.of(control),
-            found -> decide(found.one(control), edit))
-        .mapEmpty();
-  }
-
-  /** The result of the decision is whether the key changes. */
-  private static Decision<Boolean> decide(StoredKey stored, UnaryOperator<String> edit) {
-    String wanted = edit.apply(stored.text());
-    if (wanted.equals(stored.text())) {
-      return Decision.done(false);
-    }
-    Transaction write = new Transaction().ifUnchanged(stored);
-    return Decision.commit(
-        wanted.isEmpty() ? write.delete(stored.key()) : write.put(stored.key(), wanted), true);
-  }
-
-  /** Deletes a key, and returns whether it existed. */
-  public Future<Boolean> delete(CallContext context, String key) {
-    return transactions
-        .commit(Requester.of(context), new Transaction().delete(key))
-        .map(result -> result.deletedCount() > 0);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.mooring.catalogue.control;
 
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
@@ -68,6 +69,16 @@ final class InstanceKeys {
     return Draft.read(name, storedJson, serving.exists(), stored.leaseId());
   }
 
+  /** Returns what the control key says. */
+  ControlValue control() {
+    return ControlValue.parseOrNone(control.text());
+  }
+
+  /** Returns whether the control key is marked as that of an instance which is gone. */
+  boolean isControlOrphaned() {
+    return ControlValue.orphanedSince(control.text()) != null;
+  }
+
   private StoredKey stored() {
     return serving.exists() ? serving : standby;
   }
@@ -84,7 +95,7 @@ final class InstanceKeys {
     if (!wanted.isEditable()) {
       return null;
     }
-    InstanceRecord value = wanted.stored(ControlValue.parseOrNone(control.text()));
+    InstanceRecord value = wanted.stored(control());
     return isStored(value, wanted.leaseId()) ? null : replacement(wanted, value);
   }
 
@@ -112,7 +123,22 @@ final class InstanceKeys {
     }
     deleteIfPresent(other, write);
     deleteAliveKeysNotIn(wanted, write);
-    return write;
+    return write.claiming(claimOf(wanted, value));
+  }
+
+  /** A full store takes no further instance, but the statuses of those that it has stay true. */
+  private Claim claimOf(Draft wanted, InstanceRecord value) {
+    if (before == null) {
+      return Claim.NONE;
+    }
+    if (serving.exists() && !value.isServing()) {
+      return Claim.REMOVAL;
+    }
+    boolean statusChanges =
+        value.status() != InstanceRecord.of(storedJson, serving.exists()).status();
+    boolean resultsChange =
+        before.checks().stream().anyMatch(check -> !check.equals(wanted.check(check.id())));
+    return statusChanges || resultsChange ? Claim.RECOVERY : Claim.NONE;
   }
 
   private Transaction ifUnchanged() {

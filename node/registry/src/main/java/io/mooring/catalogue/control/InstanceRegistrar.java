@@ -1,8 +1,11 @@
 package io.mooring.catalogue.control;
 
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.catalogue.Admissions;
+import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
@@ -13,12 +16,12 @@ import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transactions;
+import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.lease.Lease;
 import io.mooring.raft.Consensus;
 import io.mooring.service.call.AccessControl;
-import io.mooring.service.call.CallContext;
 import io.mooring.service.leader.LeaseClient;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -34,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Read its keys. The read is linearizable, since the catalogue learns of a change before a
  *       local read shows it.
  *   <li>Apply the rule of {@link Ownership}, and then the change, to a {@link Draft}.
+ *   <li>Admit what it adds against the share of its namespace, see {@link Admissions}.
  *   <li>Renew or grant the leases that the draft asks for.
  *   <li>Write what differs, on condition that the keys are unchanged; otherwise read them again.
  * </ol>
@@ -46,6 +50,10 @@ import org.jspecify.annotations.Nullable;
 public final class InstanceRegistrar {
 
   private static final String SUBJECT = "the instance";
+
+  /** An instance may grow by so much unasked: a full catalogue must not refuse its new status. */
+  private static final int FREE_GROWTH_BYTES = 1_024;
+
   private static final WireError TOO_LARGE =
       new TransportError(
           Code.INVALID_ARGUMENT, "mooring: the instance is too large for the catalogue");
@@ -81,6 +89,7 @@ public final class InstanceRegistrar {
 
   private final Loop loop;
   private final Consensus consensus;
+  private final Catalogue catalogue;
   private final AccessControl access;
   private final Transactions transactions;
   private final LeaseClient leases;
@@ -94,12 +103,14 @@ public final class InstanceRegistrar {
   public InstanceRegistrar(
       Loop loop,
       Consensus consensus,
+      Catalogue catalogue,
       AccessControl access,
       Transactions transactions,
       LeaseClient leases,
       long minTtlSeconds) {
     this.loop = loop;
     this.consensus = consensus;
+    this.catalogue = catalogue;
     this.access = access;
     this.transactions = transactions;
     this.leases = leases;
@@ -111,30 +122,8 @@ public final class InstanceRegistrar {
     return Requester.member(loop, consensus);
   }
 
-  public CallContext asRoot() {
-    return member().context();
-  }
-
-  public Future<Boolean> edit(CallContext context, InstanceName name, Edit edit) {
-    return edit(Requester.of(context), name, edit);
-  }
-
-  public Future<?> mayEdit(CallContext context, InstanceName name) {
-    return requireWrite(Requester.of(context), name);
-  }
-
-  public Future<Boolean> renewLease(CallContext context, long leaseId) {
-    return renewLease(Requester.of(context), leaseId);
-  }
-
-  public Future<Boolean> renewCheck(
-      CallContext context,
-      InstanceName name,
-      @Nullable Instance known,
-      String checkId,
-      HealthCheck.State state,
-      String reason) {
-    return renewCheck(Requester.of(context), name, known, checkId, state, reason);
+  Transactions transactions() {
+    return transactions;
   }
 
   /**
@@ -189,6 +178,7 @@ public final class InstanceRegistrar {
    */
   public Future<Boolean> edit(Requester requester, InstanceName name, Edit edit) {
     InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
+    List<Admissions.Grant> grants = new ArrayList<>(1);
     // Checked here, since an edit that changes nothing writes nothing, and may still renew.
     return requireWrite(requester, name)
         .compose(
@@ -197,7 +187,14 @@ public final class InstanceRegistrar {
                     requester,
                     SUBJECT,
                     reads.all(),
-                    found -> decide(requester, new InstanceKeys(reads, found), edit)));
+                    found -> decide(requester, new InstanceKeys(reads, found), edit, grants)))
+        .andThen(done -> releaseWhenListed(grants));
+  }
+
+  private void releaseWhenListed(List<Admissions.Grant> grants) {
+    if (!grants.isEmpty()) {
+      catalogue.current(loop).onComplete(listed -> grants.forEach(catalogue.admissions()::release));
+    }
   }
 
   /** Fails unless the requester may write both keys of an instance. */
@@ -210,11 +207,21 @@ public final class InstanceRegistrar {
     return access.local(requester.context(), () -> Access.writing(Keys.key(key).range()));
   }
 
-  private Future<Decision<Boolean>> decide(Requester requester, InstanceKeys keys, Edit edit) {
+  /** Makes one attempt of an edit, and adds what it is granted of the catalogue to a list. */
+  private Future<Decision<Boolean>> decide(
+      Requester requester, InstanceKeys keys, Edit edit, List<Admissions.Grant> grants) {
+    Draft before = keys.before();
+    boolean existed = before != null;
     Draft wanted = apply(edit, keys.draft());
-    Future<?> leased =
-        wanted == null ? Future.succeededFuture() : attachLeases(requester, wanted, keys.before());
-    return leased.map(ready -> new Decision<>(keys.write(wanted), keys.before() != null));
+    if (wanted == null) {
+      return Future.succeededFuture(new Decision<>(keys.write(null), existed));
+    }
+    int growthBytes = wanted.sizeBytes() - (before == null ? 0 : before.sizeBytes());
+    if (grants.isEmpty() && (!existed || growthBytes > FREE_GROWTH_BYTES)) {
+      grants.add(catalogue.admissions().admit(wanted.name().service(), growthBytes));
+    }
+    return attachLeases(requester, wanted, before)
+        .map(ready -> new Decision<>(keys.write(wanted), existed));
   }
 
   private static @Nullable Draft apply(Edit edit, @Nullable Draft stored) {
@@ -247,8 +254,10 @@ public final class InstanceRegistrar {
     for (HealthCheck check : wanted.renewing()) {
       HealthCheck earlier = before == null ? null : before.check(check.id());
       long leaseId = earlier == null ? 0 : earlier.leaseId();
+      // A check that has lapsed in a full store needs a new lease to recover.
+      Requester renewer = requester.claiming(earlier == null ? Claim.NONE : Claim.RECOVERY);
       attached.add(
-          renewOrGrant(requester, leaseId, check.ttlSeconds())
+          renewOrGrant(renewer, leaseId, check.ttlSeconds())
               .map(lease -> wanted.put(check.onLease(lease))));
     }
     return Future.all(attached);
@@ -334,24 +343,33 @@ public final class InstanceRegistrar {
   /**
    * Applies the control key, and makes the TTL checks critical whose keys have expired. It acts as
    * root: the permission for a control key is enough to change the instance.
+   *
+   * <p>The caller has seen the instance, so its control key is no longer {@linkplain
+   * OrphanedControls orphaned}.
    */
   Future<?> reconcile(InstanceName name) {
     InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
     Read alive = Read.prefix(name.alivePrefix());
     List<Read> all = new ArrayList<>(reads.all());
     all.add(alive);
-    return transactions.update(
-        member(),
-        SUBJECT,
-        all,
-        found -> {
-          InstanceKeys keys = new InstanceKeys(reads, found);
-          Draft draft = keys.draft();
-          if (draft != null) {
-            failLapsedChecks(draft, found.all(alive));
-          }
-          return new Decision<>(keys.write(draft), true);
-        });
+    return transactions
+        .update(
+            member(),
+            SUBJECT,
+            all,
+            found -> {
+              InstanceKeys keys = new InstanceKeys(reads, found);
+              Draft draft = keys.draft();
+              if (draft != null) {
+                failLapsedChecks(draft, found.all(alive));
+              }
+              return new Decision<>(keys.write(draft), keys.isControlOrphaned());
+            })
+        .compose(orphaned -> orphaned ? adoptControl(name) : Future.succeededFuture());
+  }
+
+  private Future<Void> adoptControl(InstanceName name) {
+    return ControlKeys.edit(transactions, member(), name, ControlValue::adopted).mapEmpty();
   }
 
   private static void failLapsedChecks(Draft draft, List<StoredKey> aliveKeys) {

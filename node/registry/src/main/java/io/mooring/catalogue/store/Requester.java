@@ -1,5 +1,6 @@
 package io.mooring.catalogue.store;
 
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Caller;
@@ -46,6 +47,19 @@ public final class Requester {
 
   private Requester withDeadline(long deadlineNs) {
     return of(context.derive(deadlineNs, context.credentials()));
+  }
+
+  /**
+   * Returns a requester whose transactions and grants pass in a full store. It is only for what
+   * ends a session, frees a lock or deletes a key. Another deadline ends this, so call it last.
+   */
+  public Requester onReserve() {
+    return claiming(Claim.REMOVAL);
+  }
+
+  /** Like {@link #onReserve}, with any claim; {@code NONE} changes nothing. */
+  public Requester claiming(Claim claim) {
+    return claim == Claim.NONE ? this : of(context.onReserve(claim));
   }
 
   /** Returns the form in which the services of the member take it. */

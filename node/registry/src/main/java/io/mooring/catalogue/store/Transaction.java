@@ -1,6 +1,7 @@
 package io.mooring.catalogue.store;
 
 import com.google.protobuf.ByteString;
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -14,6 +15,7 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 public final class Transaction {
 
   private final TxnRequest.Builder request = TxnRequest.newBuilder();
+  private Claim claim = Claim.NONE;
 
   /** Adds the condition that a key is as a read has found it, present or absent. */
   public Transaction ifUnchanged(StoredKey found) {
@@ -92,6 +94,16 @@ public final class Transaction {
       request.addFailure(alternative.asStep());
     }
     return this;
+  }
+
+  /** Lets it draw on the reserve of a full store. */
+  public Transaction claiming(Claim onReserve) {
+    claim = onReserve;
+    return this;
+  }
+
+  Claim claim() {
+    return claim;
   }
 
   private RequestOp asStep() {

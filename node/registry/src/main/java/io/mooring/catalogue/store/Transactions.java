@@ -66,7 +66,8 @@ public final class Transactions {
     return read(requester, consistency, List.of(reads));
   }
 
-  private Future<ReadResult> read(Requester requester, Consistency consistency, List<Read> reads) {
+  /** Makes some reads in one state of the store. */
+  public Future<ReadResult> read(Requester requester, Consistency consistency, List<Read> reads) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (Read read : reads) {
       RangeRequest.Builder range =
@@ -78,7 +79,9 @@ public final class Transactions {
 
   /** Runs a transaction once. */
   public Future<Result> commit(Requester requester, Transaction transaction) {
-    return client.txn(requester.context(), transaction.request()).map(Result::of);
+    return client
+        .txn(requester.claiming(transaction.claim()).context(), transaction.request())
+        .map(Result::of);
   }
 
   /**

@@ -10,6 +10,7 @@ import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Service;
@@ -48,8 +49,10 @@ final class CatalogueJson {
     this.remainingNs = remainingNs;
   }
 
-  static JsonObject header(CatalogueView view) {
-    return new JsonObject().put("revision", view.revision()).put("incomplete", view.incomplete());
+  static JsonObject header(CatalogueView view, Namespace namespace) {
+    return new JsonObject()
+        .put("revision", view.revision())
+        .put("incomplete", view.isIncomplete(namespace));
   }
 
   /** Adds the id of the cluster to whose history the revision of an answer belongs. */

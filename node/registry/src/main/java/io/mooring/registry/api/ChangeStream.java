@@ -203,7 +203,8 @@ final class ChangeStream {
   }
 
   private JsonObject mark(String type, CatalogueView view) {
-    JsonObject line = new JsonObject().put("type", type).mergeIn(CatalogueJson.header(view));
+    JsonObject line =
+        new JsonObject().put("type", type).mergeIn(CatalogueJson.header(view, namespace));
     return CatalogueJson.withCluster(line, access.clusterId());
   }
 

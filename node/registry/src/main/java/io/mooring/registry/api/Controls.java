@@ -13,6 +13,8 @@ import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.catalogue.control.ControlKeys;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.registry.web.Arguments;
@@ -29,14 +31,20 @@ import java.util.function.BiFunction;
 /** The routes that drain an instance or change its weight. Confined to one client loop. */
 public final class Controls {
 
+  private static final String DRAINED_BY_PROGRAM =
+      "the instance's own program has drained it, and only that can end the drain";
+
   private final Loop loop;
   private final Catalogue catalogue;
   private final CatalogueService service;
+  private final ControlKeys controlKeys;
 
-  public Controls(Loop loop, Catalogue catalogue, CatalogueService service) {
+  public Controls(
+      Loop loop, Catalogue catalogue, CatalogueService service, ControlKeys controlKeys) {
     this.loop = loop;
     this.catalogue = catalogue;
     this.service = service;
+    this.controlKeys = controlKeys;
   }
 
   Future<Buffer> drain(CallContext context, Arguments arguments) {
@@ -60,9 +68,9 @@ public final class Controls {
   /** Changes the control key of an instance that exists. */
   private Future<Buffer> edit(
       CallContext context, Arguments arguments, BiFunction<Reader, String, String> edit) {
-    String key = controlKey(arguments);
+    InstanceName name = nameOf(arguments);
     return service
-        .writer(context, key)
+        .writer(context, name.controlKey())
         .compose(
             caller ->
                 catalogue
@@ -70,9 +78,9 @@ public final class Controls {
                     .map(view -> target(view, caller, arguments))
                     .compose(
                         instances ->
-                            service
-                                .edit(context, key, old -> edit.apply(caller, old))
-                                .compose(written -> control(caller, key))
+                            controlKeys
+                                .edit(Requester.of(context), name, old -> edit.apply(caller, old))
+                                .compose(written -> control(caller, name))
                                 .map(answer -> withEffect(answer, instances).toBuffer())));
   }
 
@@ -111,33 +119,47 @@ public final class Controls {
   }
 
   Future<Buffer> undrain(CallContext context, Arguments arguments) {
-    String key = controlKey(arguments);
+    InstanceName name = nameOf(arguments);
     return service
-        .writer(context, key)
+        .writer(context, name.controlKey())
         .compose(
             caller ->
-                service
-                    .edit(context, key, ControlValue::undrained)
-                    .compose(written -> control(caller, key)))
+                controlKeys
+                    .undrain(Requester.of(context), name)
+                    .compose(outcome -> undrained(caller, name, outcome)))
         .map(JsonObject::toBuffer);
   }
 
+  private Future<JsonObject> undrained(
+      Reader caller, InstanceName name, ControlKeys.Undrain outcome) {
+    return switch (outcome) {
+      case DONE -> control(caller, name);
+      case PARTLY_DONE ->
+          control(caller, name)
+              .map(
+                  answer -> answer.put("warning", "It stays drained: " + DRAINED_BY_PROGRAM + "."));
+      case NOT_POSSIBLE ->
+          Future.failedFuture(
+              new TransportError(Code.ABORTED, "mooring: " + DRAINED_BY_PROGRAM).exception());
+    };
+  }
+
   Future<Buffer> deleteControl(CallContext context, Arguments arguments) {
-    String key = controlKey(arguments);
+    InstanceName name = nameOf(arguments);
     return service
-        .writer(context, key)
-        .compose(caller -> service.delete(context, key))
+        .writer(context, name.controlKey())
+        .compose(caller -> controlKeys.delete(Requester.of(context), name))
         .map(deleted -> new JsonObject().put("deleted", deleted).toBuffer());
   }
 
-  private Future<JsonObject> control(Reader caller, String key) {
+  private Future<JsonObject> control(Reader caller, InstanceName name) {
     return catalogue
         .current(loop)
         .map(
             view -> {
-              Control control = view.controls().get(key.getBytes(UTF_8));
+              Control control = view.controls().get(name.controlKey().getBytes(UTF_8));
               CatalogueJson json = new CatalogueJson(caller);
-              return CatalogueJson.header(view)
+              return CatalogueJson.header(view, name.service().namespace())
                   .put(
                       "control",
                       control == null
@@ -146,11 +168,11 @@ public final class Controls {
             });
   }
 
-  private static String controlKey(Arguments arguments) {
+  private static InstanceName nameOf(Arguments arguments) {
     String id = arguments.required("id");
     if (id.contains("/")) {
       throw Arguments.invalid("an id has no slash");
     }
-    return new InstanceName(arguments.service(), id).controlKey();
+    return new InstanceName(arguments.service(), id);
   }
 }

@@ -81,7 +81,8 @@ final class Lists {
     for (TreeCursor<Skipped> all = view.skipped().cursor(); all.next(); ) {
       skipped += isVisible(selection, all.key()) ? 1 : 0;
     }
-    return page.toJson(view, "services", it -> CatalogueJson.service(it.getKey(), it.getValue()))
+    return page.toJson(
+            view, namespace, "services", it -> CatalogueJson.service(it.getKey(), it.getValue()))
         .put("totalInstances", instances)
         .put("totalSkipped", skipped);
   }
@@ -144,7 +145,7 @@ final class Lists {
         (name, count) ->
             namespaces.add(
                 JsonObject.of("name", name, "services", count[0], "problems", count[1])));
-    return CatalogueJson.header(view).put("namespaces", namespaces);
+    return CatalogueJson.header(view, namespace).put("namespaces", namespaces);
   }
 
   JsonObject problems(long nowMs) {
@@ -159,7 +160,9 @@ final class Lists {
       StatusTimes times = new StatusTimes(view.history());
       page.forEach(problem -> listed.add(json.problem(problem, times)));
     }
-    return CatalogueJson.header(view).put("total", problems.size()).put("problems", listed);
+    return CatalogueJson.header(view, namespace)
+        .put("total", problems.size())
+        .put("problems", listed);
   }
 
   /** Has no pages, since Prometheus knows none. */
@@ -204,7 +207,8 @@ final class Lists {
 
   JsonObject toJson(Page<Found> page, Map<Long, Long> remainingNs) {
     CatalogueJson json = new CatalogueJson(reader, remainingNs);
-    return page.toJson(view, "instances", found -> json.instance(found.service, found.instance));
+    return page.toJson(
+        view, namespace, "instances", found -> json.instance(found.service, found.instance));
   }
 
   JsonObject changes() {
@@ -224,7 +228,7 @@ final class Lists {
         bytes += change.sizeBytes();
       }
     }
-    return CatalogueJson.header(view).put("changes", changes);
+    return CatalogueJson.header(view, namespace).put("changes", changes);
   }
 
   JsonObject controls() {
@@ -243,7 +247,7 @@ final class Lists {
       }
     }
     return page.toJson(
-        view, "controls", it -> CatalogueJson.control(it, json.isOrphaned(view, it)));
+        view, namespace, "controls", it -> CatalogueJson.control(it, json.isOrphaned(view, it)));
   }
 
   JsonObject skipped() {
@@ -254,6 +258,7 @@ final class Lists {
         page.offer(Page.NO_BYTES, all.key(), Map.entry(all.key(), all.value()), all.key().length);
       }
     }
-    return page.toJson(view, "skipped", it -> CatalogueJson.skipped(it.getKey(), it.getValue()));
+    return page.toJson(
+        view, namespace, "skipped", it -> CatalogueJson.skipped(it.getKey(), it.getValue()));
   }
 }

@@ -1,6 +1,7 @@
 package io.mooring.registry.api;
 
 import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Namespace;
 import io.mooring.registry.web.Arguments;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -83,8 +84,9 @@ final class Page<T> {
   }
 
   /** Returns the answer, with the items under a name. */
-  JsonObject toJson(CatalogueView view, String name, Function<T, JsonObject> json) {
-    return CatalogueJson.header(view)
+  JsonObject toJson(
+      CatalogueView view, Namespace namespace, String name, Function<T, JsonObject> json) {
+    return CatalogueJson.header(view, namespace)
         .put("total", total)
         .put("nextPage", more ? HEX.formatHex(group) + "." + HEX.formatHex(key) : null)
         .put(name, new JsonArray(items.stream().map(json).toList()));

@@ -175,7 +175,9 @@ public final class Registrations {
                               instance == null
                                   ? null
                                   : new CatalogueJson(reader).instance(name.service(), instance);
-                          return CatalogueJson.header(view).put("instance", json).toBuffer();
+                          return CatalogueJson.header(view, name.service().namespace())
+                              .put("instance", json)
+                              .toBuffer();
                         }));
   }
 

@@ -192,7 +192,7 @@ final class Zone {
     Records records =
         service == null ? null : index.records(service, scheme ? first.substring(1) : null);
     if (records == null) {
-      return absent(view);
+      return absent(view, namespace);
     }
     if (plain) {
       records.answerAddresses(type, out, random);
@@ -214,7 +214,7 @@ final class Zone {
     Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
     Records records = service == null ? null : index.recordsOf(service).withTag(service, tag);
     if (records == null) {
-      return absent(view);
+      return absent(view, namespace);
     }
     if (!underscored) {
       records.answerAddresses(type, out, random);
@@ -226,7 +226,7 @@ final class Zone {
   }
 
   /** SERVFAIL sends a resolver to the next member, which may know the service. */
-  private static Rcode absent(CatalogueView view) {
-    return view.loaded() && !view.incomplete() ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
+  private static Rcode absent(CatalogueView view, Namespace namespace) {
+    return view.loaded() && !view.isIncomplete(namespace) ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
   }
 }

@@ -1,0 +1,77 @@
+package io.mooring.catalogue;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.TransportError;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admits registrations against the {@link Shares} of their namespaces before they are stored. It
+ * also counts those of this member that the catalogue does not have yet. Any thread.
+ */
+public final class Admissions {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
+
+  private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
+
+  /** Memory that is promised to a registration. */
+  public record Grant(Namespace namespace, long bytes) {}
+
+  private final Supplier<CatalogueView> catalogue;
+  private final Map<Namespace, Long> grantedBytes = new ConcurrentHashMap<>();
+  private final AtomicLong refusals = new AtomicLong();
+  private final AtomicLong warnedNs = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NS);
+
+  Admissions(Supplier<CatalogueView> catalogue) {
+    this.catalogue = catalogue;
+  }
+
+  /**
+   * Admits the growth of a service. The caller releases the grant when the catalogue has the write,
+   * or when that has failed.
+   *
+   * @throws io.mooring.api.error.EtcdException with {@link Code#RESOURCE_EXHAUSTED}
+   */
+  public Grant admit(ServiceName service, long instanceBytes) {
+    CatalogueView view = catalogue.get();
+    long serviceBytes = view.service(service) == null ? ServiceEditor.sizeBytes(service) : 0;
+    Grant grant =
+        new Grant(service.namespace(), Instance.FIXED_BYTES + instanceBytes + serviceBytes);
+    long allBytes = grantedBytes.merge(grant.namespace, grant.bytes, Long::sum);
+    if (view.shares().admits(grant.namespace, allBytes)) {
+      return grant;
+    }
+    release(grant);
+    String reason =
+        "the namespace %s has used its share of the catalogue; deregister instances, or raise"
+                .formatted(grant.namespace)
+            + " --catalogue-max-bytes";
+    refusals.incrementAndGet();
+    warnNowAndThen(reason);
+    throw new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + reason).exception();
+  }
+
+  public void release(Grant grant) {
+    grantedBytes.computeIfPresent(
+        grant.namespace, (namespace, bytes) -> bytes == grant.bytes ? null : bytes - grant.bytes);
+  }
+
+  /** Returns the number of refused registrations, for metrics. */
+  public long refusals() {
+    return refusals.get();
+  }
+
+  private void warnNowAndThen(String reason) {
+    long nowNs = System.nanoTime();
+    long lastNs = warnedNs.get();
+    if (nowNs - lastNs >= WARNING_INTERVAL_NS && warnedNs.compareAndSet(lastNs, nowNs)) {
+      LOG.warn("registrations are refused: {}", reason);
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.mooring.catalogue.control;
+
+import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.client.internal.ControlValue;
+import io.mooring.eventloop.Loop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes the control keys whose instance has been gone for a retention time.
+ *
+ * <pre>
+ *              a sweep finds no instance          a sweep finds none, and the mark is old
+ *   unmarked ────────────────────────────► marked ──────────────────────────────────────► deleted
+ *            ◄────────────────────────────
+ *              the {@link Reconciler} sees the instance, however briefly
+ * </pre>
+ *
+ * <p>The mark is a time in the key's value, so it outlasts restarts. Every member with a retention
+ * time sweeps. The writes are conditional, so it does not matter which of them is first, or leads.
+ * A key that is malformed or has a lease is left alone.
+ *
+ * <p>One for each member, confined to one loop.
+ */
+public final class OrphanedControls {
+
+  private static final Logger LOG = LoggerFactory.getLogger(OrphanedControls.class);
+
+  /** For a week that is one sweep in each hour. */
+  private static final int SWEEPS_PER_RETENTION = 168;
+
+  private static final long MIN_INTERVAL_MS = 1_000;
+
+  /** A failed sweep is repeated after this time at the latest. */
+  private static final long MAX_PAUSE_MS = TimeUnit.MINUTES.toMillis(1);
+
+  private static final long REQUEST_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
+  private static final int PAGE_KEYS = 256;
+
+  private final Loop loop;
+  private final Catalogue catalogue;
+  private final InstanceRegistrar registrar;
+  private final long retentionMs;
+  private final long intervalMs;
+
+  private Future<Void> lastSweep = Future.succeededFuture();
+  private long sweptAtMs;
+  private Loop.@Nullable Timer timer;
+
+  /** Prepares the sweeps with the catalogue's retention time; for 0 there are none. */
+  public OrphanedControls(Loop loop, Catalogue catalogue, InstanceRegistrar registrar) {
+    this.loop = loop;
+    this.catalogue = catalogue;
+    this.registrar = registrar;
+    this.retentionMs = TimeUnit.NANOSECONDS.toMillis(catalogue.orphanRetentionNs());
+    this.intervalMs = Math.max(MIN_INTERVAL_MS, retentionMs / SWEEPS_PER_RETENTION);
+  }
+
+  public void start() {
+    if (retentionMs > 0) {
+      long pauseNs = TimeUnit.MILLISECONDS.toNanos(Math.min(intervalMs, MAX_PAUSE_MS));
+      timer = loop.alignedTimer(pauseNs, this::tick);
+    }
+  }
+
+  public void stop() {
+    if (timer != null) {
+      timer.cancel();
+    }
+  }
+
+  private void tick() {
+    if (lastSweep.isComplete()) {
+      var unused = sweepIfDue();
+    }
+    start();
+  }
+
+  /** Sweeps if the catalogue's clock says so, after a sweep that is under way. It never fails. */
+  public Future<Void> sweepIfDue() {
+    lastSweep = lastSweep.compose(done -> isDue() ? sweep() : Future.succeededFuture());
+    return lastSweep;
+  }
+
+  private boolean isDue() {
+    return retentionMs > 0
+        && catalogue.view().loaded()
+        && Math.abs(catalogue.unixMs() - sweptAtMs) >= intervalMs;
+  }
+
+  private Future<Void> sweep() {
+    long startMs = catalogue.unixMs();
+    Deque<Page> pages = new ArrayDeque<>();
+    for (Namespace namespace : catalogue.view().namespacesWithControls()) {
+      pages.add(new Page(namespace, Keys.prefix(namespace.keys().control())));
+    }
+    Promise<Void> swept = loop.promise();
+    sweep(pages, swept);
+    return swept
+        .future()
+        .onSuccess(done -> sweptAtMs = startMs)
+        .onFailure(cause -> LOG.debug("orphaned control keys are not swept yet", cause))
+        .otherwiseEmpty();
+  }
+
+  /** The control keys of a namespace that are not swept yet. */
+  private record Page(Namespace namespace, Keys keys) {}
+
+  private void sweep(Deque<Page> pages, Promise<Void> swept) {
+    Page page = pages.poll();
+    if (page == null) {
+      swept.complete();
+      return;
+    }
+    Read read = Read.of(page.keys).limit(PAGE_KEYS);
+    registrar
+        .transactions()
+        .read(member(), Consistency.LINEARIZABLE, read)
+        .compose(
+            found -> {
+              List<StoredKey> keys = found.all(read);
+              if (found.hasMore(read)) {
+                pages.push(new Page(page.namespace, page.keys.after(keys.get(keys.size() - 1))));
+              }
+              return catalogue.current(loop).compose(view -> sweep(view, page.namespace, keys));
+            })
+        .onComplete(done -> loop.execute(() -> sweep(pages, swept)), swept::fail);
+  }
+
+  private Future<?> sweep(CatalogueView view, Namespace namespace, List<StoredKey> keys) {
+    List<Future<?>> writes = new ArrayList<>();
+    for (StoredKey key : keys) {
+      Transaction write = writeFor(view, namespace, key);
+      if (write != null) {
+        // A full store refuses a mark; that must not keep the keys of later pages.
+        writes.add(registrar.transactions().commit(member(), write).otherwiseEmpty());
+      }
+    }
+    return Future.all(writes);
+  }
+
+  private @Nullable Transaction writeFor(CatalogueView view, Namespace namespace, StoredKey key) {
+    InstanceName name = instanceOf(namespace, key);
+    if (name == null
+        || key.leaseId() != 0
+        || !ControlValue.isWellFormed(key.text())
+        || mayExist(view, name)) {
+      return null;
+    }
+    Transaction write =
+        new Transaction()
+            .ifUnchanged(key)
+            .ifAbsent(Keys.key(name.servingKey()))
+            .ifAbsent(Keys.key(name.standbyKey()));
+    Instant now = Instant.ofEpochMilli(catalogue.unixMs());
+    Instant since = ControlValue.orphanedSince(key.text());
+    if (since == null) {
+      return write.put(key.key(), ControlValue.orphaned(key.text(), now));
+    }
+    return since.isAfter(now.minusMillis(retentionMs)) ? null : write.delete(key.key());
+  }
+
+  /** Returns the instance that a control key names; null for a key of another form. */
+  private static @Nullable InstanceName instanceOf(Namespace namespace, StoredKey key) {
+    String path = key.key().substring(namespace.keys().control().length());
+    int slash = path.lastIndexOf('/');
+    if (slash <= 0 || slash == path.length() - 1 || !key.keyBytes().isValidUtf8()) {
+      return null;
+    }
+    ServiceName service = new ServiceName(namespace, path.substring(0, slash));
+    return new InstanceName(service, path.substring(slash + 1));
+  }
+
+  private static boolean mayExist(CatalogueView view, InstanceName name) {
+    Service service = view.service(name.service());
+    return view.isIncomplete(name.service().namespace())
+        || (service != null && !service.withId(name.id()).isEmpty());
+  }
+
+  private Requester member() {
+    return registrar.member().withTimeout(REQUEST_TIMEOUT_NS);
+  }
+}

@@ -1,0 +1,38 @@
+package io.mooring.config;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Settings that suit one use, under one name. Each holds only where the user sets no other. */
+final class Preset {
+
+  private static final String REGISTRY = "registry";
+
+  private Preset() {}
+
+  /**
+   * Returns the values that the setting {@code preset} implies, by the names of their flags.
+   *
+   * @throws ConfigException if there is no such preset
+   */
+  static Map<String, String> impliedBy(Settings settings) {
+    Setting preset = settings.get("preset");
+    if (preset.text().isEmpty()) {
+      return Map.of();
+    }
+    var unused = preset.oneOf(List.of(REGISTRY));
+    return registry(settings);
+  }
+
+  private static Map<String, String> registry(Settings settings) {
+    Map<String, String> values = new LinkedHashMap<>();
+    // Hours would be no number of revisions.
+    if (settings.get("auto-compaction-mode").text().equalsIgnoreCase("periodic")) {
+      values.put("auto-compaction-retention", "72h");
+    }
+    values.put("lease-expiry-guard-prefixes", "/services/*=50,/mooring/registry/alive/*=50");
+    values.put("orphaned-control-retention", "7d");
+    return values;
+  }
+}

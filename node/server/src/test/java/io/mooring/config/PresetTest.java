@@ -1,0 +1,63 @@
+package io.mooring.config;
+
+import static io.mooring.config.ConfigTestKit.read;
+import static io.mooring.config.ConfigTestKit.settings;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.config.NodeConfig.Compaction;
+import io.mooring.config.NodeConfig.CompactionMode;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class PresetTest {
+
+  private static final String REGISTRY = "--preset=registry";
+
+  @Test
+  void withoutAPresetNothingIsRemoved() {
+    NodeConfig config = read();
+    assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
+    assertThat(config.catalogue().orphanRetentionNs()).isZero();
+    assertThat(config.limits().guardedPrefixes()).isEmpty();
+  }
+
+  @Test
+  void theRegistryCompactsGuardsAndRemovesOldControlKeys() {
+    NodeConfig config = read(Map.of("MOORING_PRESET", "Registry"));
+    assertThat(config.compaction())
+        .isEqualTo(new Compaction(CompactionMode.PERIODIC, TimeUnit.HOURS.toNanos(72)));
+    assertThat(config.catalogue().orphanRetentionNs()).isEqualTo(TimeUnit.DAYS.toNanos(7));
+    assertThat(config.limits().guardedPrefixes()).isNotEmpty();
+    assertThat(config.warnings()).isEmpty();
+    assertThat(settings(Map.of(), REGISTRY).get("auto-compaction-retention").origin())
+        .isEqualTo("preset registry");
+  }
+
+  @Test
+  void everySettingOfTheUserWins() {
+    NodeConfig config =
+        read(
+            Map.of("ETCD_AUTO_COMPACTION_RETENTION", "0"),
+            REGISTRY,
+            "--lease-expiry-guard-prefixes=",
+            "--orphaned-control-retention=1h");
+    assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
+    assertThat(config.limits().guardedPrefixes()).isEmpty();
+    assertThat(config.catalogue().orphanRetentionNs()).isEqualTo(TimeUnit.HOURS.toNanos(1));
+  }
+
+  @Test
+  void itsHoursAreNeverReadAsRevisions() {
+    NodeConfig config = read(REGISTRY, "--auto-compaction-mode=revision");
+    assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
+  }
+
+  @Test
+  void anUnknownPresetIsRefused() {
+    assertThatThrownBy(() -> read("--preset=registri"))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("must be one of registry");
+  }
+}
