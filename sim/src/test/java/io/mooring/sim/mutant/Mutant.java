@@ -1,9 +1,5 @@
 package io.mooring.sim.mutant;
 
-import io.mooring.testing.Sources;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Locale;
 
 /**
@@ -397,45 +393,13 @@ enum Mutant {
   /** The pattern of what a failure must name: the id of a rule, or a refusal to start. */
   final String rules;
 
-  /** The changed class, without {@code io.mooring}. */
-  final String className;
-
-  private final String correct;
-  private final String wrong;
+  @SuppressWarnings("ImmutableEnumChecker") // a record of strings
+  final SourceChange change;
 
   Mutant(String description, String rules, String className, String correct, String wrong) {
     this.description = description;
     this.rules = rules;
-    this.className = className;
-    this.correct = correct;
-    this.wrong = wrong;
-  }
-
-  /** Returns the source file of the changed class. */
-  Path file() {
-    String path = "src/main/java/io/mooring/" + className.replace('.', '/') + ".java";
-    return Sources.modules().stream()
-        .map(module -> module.resolve(path))
-        .filter(Files::exists)
-        .findFirst()
-        .orElseThrow(() -> new IllegalStateException("no module has the class " + className));
-  }
-
-  /** Returns the source text of the class with the bug. */
-  String source() throws IOException {
-    String text = squeezed(Files.readString(file()));
-    String wanted = squeezed(correct).strip();
-    int at = text.indexOf(wanted);
-    if (at < 0 || text.indexOf(wanted, at + 1) >= 0) {
-      throw new IllegalStateException(
-          this + " does not fit " + className + " any more: its text must occur there once");
-    }
-    return text.substring(0, at) + wrong + text.substring(at + wanted.length());
-  }
-
-  /** Ignores indentation, so that a bug fits after lines were formatted differently. */
-  private static String squeezed(String text) {
-    return text.replaceAll("(?m)^ +", "");
+    this.change = new SourceChange(className, correct, wrong);
   }
 
   @Override

@@ -31,7 +31,7 @@ class MutantTest {
   @ParameterizedTest
   @EnumSource(Mutant.class)
   void everyBugFitsTheSource(Mutant mutant) throws IOException {
-    assertThat(mutant.source()).isNotEmpty();
+    assertThat(mutant.change.source()).isNotEmpty();
   }
 
   @Test

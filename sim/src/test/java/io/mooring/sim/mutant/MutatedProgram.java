@@ -8,12 +8,10 @@ import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import javax.tools.ToolProvider;
 
 /**
  * The program with a planted bug. It compiles the changed class alone, and loads all classes of the
@@ -48,39 +46,13 @@ final class MutatedProgram implements AutoCloseable {
    * @param directory for the class files
    */
   static MutatedProgram of(Mutant mutant, Path directory) throws IOException {
-
-    Path changed = directory.resolve("source").resolve(mutant.file().getFileName());
-    Files.createDirectories(changed.getParent());
-    Files.writeString(changed, mutant.source());
-    Path classes = Files.createDirectories(directory.resolve("classes"));
-    ByteArrayOutputStream messages = new ByteArrayOutputStream();
-    int status =
-        ToolProvider.getSystemJavaCompiler()
-            .run(
-                null,
-                messages,
-                messages,
-                "-proc:none",
-                "-nowarn",
-                "-d",
-                classes.toString(),
-                "-cp",
-                classPath(),
-                changed.toString());
-    if (status != 0) {
-      throw new IllegalStateException(mutant + " does not compile:\n" + messages);
-    }
+    Path classes = mutant.change.compile(directory);
     List<URL> urls = new ArrayList<>();
     urls.add(classes.toUri().toURL());
-    for (String entry : classPath().split(File.pathSeparator, -1)) {
+    for (String entry : SourceChange.classPath().split(File.pathSeparator, -1)) {
       urls.add(Path.of(entry).toUri().toURL());
     }
     return new MutatedProgram(mutant, new Loader(urls.toArray(URL[]::new)));
-  }
-
-  /** Surefire starts a test with a jar that only refers to the others. */
-  private static String classPath() {
-    return System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
   }
 
   /**
