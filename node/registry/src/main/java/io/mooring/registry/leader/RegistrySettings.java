@@ -48,7 +48,7 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
     values.put("lease-expiry-guard", Integer.toString(limits.leaseExpiryGuard()));
     values.put(
         "lease-expiry-guard-prefixes",
-        sorted(limits.guardedPrefixes().stream().map(RegistrySettings::textOf)));
+        sorted(limits.guardedPrefixes().stream().map(GuardedPrefix::text)));
     config.dialects().forEach(dialect -> addDialect(values, dialect));
     boolean servesDns = config.dns().listen() != null;
     if (servesDns) {
@@ -77,12 +77,6 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
     values.put("dns-datacenter", dns.datacenter());
     values.put("dns-prefixes", sorted(dns.prefixes().stream()));
     values.put("dns-label-owners", sorted(dns.labelOwners().stream()));
-  }
-
-  private static String textOf(GuardedPrefix guarded) {
-    return guarded.prefix().toStringUtf8()
-        + (guarded.eachDirectory() ? "*=" : "=")
-        + guarded.percent();
   }
 
   private static String sorted(Stream<String> entries) {
