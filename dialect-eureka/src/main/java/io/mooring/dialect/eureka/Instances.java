@@ -1,17 +1,20 @@
 package io.mooring.dialect.eureka;
 
-import io.mooring.api.error.EtcdError;
-import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Status;
+import io.mooring.catalogue.control.ControlKeys.Undrain;
+import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.FoldedNames;
+import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
@@ -19,7 +22,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  * takes it over from a peer, which is how a service moves here.
  */
 final class Instances {
-
-  /** Beyond a usual election, a heartbeat is refused at once: waiting makes its client back off. */
-  private static final long MAX_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** How a call has ended, unless it has failed. */
   enum Outcome {
@@ -88,14 +88,19 @@ final class Instances {
   }
 
   private final RegistryAccess registry;
+  private final InstanceAccess access;
   private final Namespace namespace;
 
   Instances(RegistryAccess registry, Namespace namespace) {
     this.registry = registry;
+    this.access = registry.instances();
     this.namespace = namespace;
   }
 
-  /** Returns the name in the catalogue, or throws if there can be none. */
+  /**
+   * Returns the name in lower case, or throws if there can be none. The other methods find the
+   * spelling in which the catalogue has its service.
+   */
   InstanceName nameOf(String app, String id) {
     ServiceName service = new ServiceName(namespace, FoldedNames.fold(app));
     InstanceName name = new InstanceName(service, RegistryAccess.segment(id));
@@ -107,24 +112,32 @@ final class Instances {
 
   /** Returns the document of an instance, unless it is gone or the requester may not read it. */
   Future<Optional<JsonObject>> document(Requester requester, InstanceName name) {
-    return registry
-        .read(requester, Consistency.LOCAL)
-        .map(
-            reading ->
-                Optional.ofNullable(reading.view().instance(name))
-                    .filter(reading.selection()::has)
-                    .map(instance -> Documents.of(new Named(name.service(), instance))));
+    return access
+        .resolve(requester, name)
+        .compose(
+            stored ->
+                registry
+                    .read(requester, Consistency.LOCAL)
+                    .map(reading -> document(reading, stored)));
+  }
+
+  private static Optional<JsonObject> document(Reading reading, InstanceName name) {
+    return Optional.ofNullable(reading.view().instance(name))
+        .filter(reading.selection()::has)
+        .map(instance -> Documents.of(new Named(name.service(), instance)));
   }
 
   // Registrations.
 
   /** Adds or replaces an instance, and starts its lease again. */
   Future<Outcome> register(Requester requester, Registration sent, Sender sender) {
-    InstanceName name = nameOf(sent.app(), sent.id());
     long nowMs = registry.unixMs();
-    return registry
-        .instances()
-        .register(requester, name, List.of(), own -> registered(name, own, sent, sender, nowMs))
+    return access
+        .resolve(requester, nameOf(sent.app(), sent.id()))
+        .compose(
+            name ->
+                access.register(
+                    requester, name, List.of(), own -> registered(name, own, sent, sender, nowMs)))
         .map(Outcome.DONE);
   }
 
@@ -181,37 +194,34 @@ final class Instances {
    * Renews the lease. It writes nothing, unless the instance has just left its Eureka server.
    *
    * <p>This member may not have applied a registration that another has confirmed. So before it
-   * answers {@link Outcome#NOT_FOUND} it looks again, after a linearizable read. A renewal checks
-   * the permission itself; a miss checks it, too, so that no answer tells a stranger which
-   * instances exist (G9).
+   * answers {@link Outcome#NOT_FOUND} it looks again, after a linearizable read. Such a miss is
+   * refused like a renewal, so that no answer tells a stranger which instances exist (G9).
    */
   Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
-    if (registry.leaderlessNs() > MAX_LEADERLESS_NS) {
-      return Future.failedFuture(EtcdError.NO_LEADER.exception());
-    }
-    return renew(requester, name, registry.view(), sent)
+    return resolveAndRenew(requester, name, sent)
         .compose(
             outcome -> {
               if (outcome != Outcome.NOT_FOUND) {
                 return Future.succeededFuture(outcome);
               }
-              return registry
-                  .instances()
-                  .requireWrite(requester, name)
+              return access
+                  .requireRenewal(requester, name)
                   .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
-                  .compose(reading -> renew(requester, name, reading.view(), sent));
+                  .compose(caughtUp -> resolveAndRenew(requester, name, sent));
             });
   }
 
-  private Future<Outcome> renew(
-      Requester requester, InstanceName name, CatalogueView view, Heartbeat sent) {
-    Instance instance = view.instance(name);
+  private Future<Outcome> resolveAndRenew(Requester requester, InstanceName name, Heartbeat sent) {
+    return access.resolve(requester, name).compose(stored -> renew(requester, stored, sent));
+  }
+
+  private Future<Outcome> renew(Requester requester, InstanceName name, Heartbeat sent) {
+    Instance instance = registry.view().instance(name);
     InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
     if (instance == null || stored == null || instance.leaseId() == 0 || sent.isNewerThan(stored)) {
       return Future.succeededFuture(Outcome.NOT_FOUND);
     }
-    return registry
-        .instances()
+    return access
         .renewLease(requester, instance.leaseId())
         .compose(
             alive -> {
@@ -233,16 +243,45 @@ final class Instances {
    * one of the process that used the Eureka server before, under the same id.
    */
   Future<Outcome> cancel(Requester requester, InstanceName name, Sender sender) {
-    return registry
-        .instances()
-        .update(
-            requester,
-            name,
-            own -> {
-              boolean hasMovedHere = InstanceDetails.of(own).sender() == Sender.CLIENT;
-              return sender == Sender.PEER && hasMovedHere ? own : null;
-            })
-        .map(Outcome::doneIf);
+    return update(
+        requester,
+        name,
+        own -> {
+          boolean hasMovedHere = InstanceDetails.of(own).sender() == Sender.CLIENT;
+          return sender == Sender.PEER && hasMovedHere ? own : null;
+        });
+  }
+
+  /**
+   * Makes a change that returns an instance to service. Eureka's lists show every drain as {@code
+   * OUT_OF_SERVICE}, so this first ends those that were made through another door (G1). For an
+   * instance of another protocol, that is all.
+   */
+  Future<Outcome> undrainAnd(
+      Requester requester, InstanceName name, Supplier<Future<Outcome>> change) {
+    return access
+        .requireWrite(requester, name)
+        .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
+        .compose(caughtUp -> access.resolve(requester, name))
+        .compose(
+            stored -> {
+              Instance instance = registry.view().instance(stored);
+              if (instance == null || instance.status() != Status.DRAINED) {
+                return change.get();
+              }
+              boolean isOwn = InstanceDetails.Summary.of(instance) != null;
+              return access
+                  .undrain(requester, stored)
+                  .compose(result -> isOwn ? change.get() : outcomeOf(result));
+            });
+  }
+
+  private static Future<Outcome> outcomeOf(Undrain result) {
+    return switch (result) {
+      case DONE -> Future.succeededFuture(Outcome.DONE);
+      case PARTLY_DONE, NOT_POSSIBLE ->
+          Future.failedFuture(Refusals.DRAINED_BY_PROGRAM.exception());
+    };
   }
 
   /**
@@ -277,23 +316,25 @@ final class Instances {
   /** Adds or replaces entries of the metadata, until the instance's next registration. */
   Future<Outcome> mergeMetadata(
       Requester requester, InstanceName name, Map<String, String> entries) {
-    return registry
-        .instances()
-        .update(
-            requester,
-            name,
-            own -> {
-              entries.forEach(own.metadata()::put);
-              return own;
-            })
-        .map(Outcome::doneIf);
+    return update(
+        requester,
+        name,
+        own -> {
+          entries.forEach(own.metadata()::put);
+          return own;
+        });
   }
 
   private Future<Outcome> updateDetails(
       Requester requester, InstanceName name, UnaryOperator<InstanceDetails> change) {
-    return registry
-        .instances()
-        .update(requester, name, own -> change.apply(InstanceDetails.of(own)).storeIn(own))
+    return update(requester, name, own -> change.apply(InstanceDetails.of(own)).storeIn(own));
+  }
+
+  private Future<Outcome> update(
+      Requester requester, InstanceName name, InstanceRegistrar.Update update) {
+    return access
+        .resolve(requester, name)
+        .compose(stored -> access.update(requester, stored, update))
         .map(Outcome::doneIf);
   }
 }

@@ -15,6 +15,11 @@ import io.mooring.registry.web.HttpReply;
  */
 final class Refusals {
 
+  static final WireError DRAINED_BY_PROGRAM =
+      new TransportError(
+          Code.FAILED_PRECONDITION,
+          "the instance's program has drained it, and only it can end that");
+
   private Refusals() {}
 
   static HttpReply replyFor(WireError error) {
@@ -24,7 +29,7 @@ final class Refusals {
     if (error.code() == Code.PERMISSION_DENIED) {
       return HttpReply.empty(403);
     }
-    if (Ownership.KEPT_BY_PROGRAM.equals(error)) {
+    if (Ownership.KEPT_BY_PROGRAM.equals(error) || DRAINED_BY_PROGRAM.equals(error)) {
       return HttpReply.text(409, error.text() + "\n");
     }
     if (isMalformed(error)) {
@@ -37,9 +42,11 @@ final class Refusals {
     return HttpReply.empty(503).withText("X-Mooring-Error", error.text());
   }
 
-  /** Returns whether an error concerns one instance, so that a repetition would not help. */
+  /** Returns whether an error concerns one instance, so that a repetition would not help now. */
   static boolean isAboutInstance(WireError error) {
-    return isMalformed(error) || Ownership.KEPT_BY_PROGRAM.equals(error);
+    boolean catalogueIsFull =
+        error instanceof TransportError && error.code() == Code.RESOURCE_EXHAUSTED;
+    return isMalformed(error) || catalogueIsFull || Ownership.KEPT_BY_PROGRAM.equals(error);
   }
 
   /** Some of etcd's errors are invalid arguments, too, but are not the fault of the request. */

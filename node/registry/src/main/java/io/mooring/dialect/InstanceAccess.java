@@ -109,6 +109,11 @@ public final class InstanceAccess {
     return registrar.requireWrite(requester, name);
   }
 
+  /** Fails as the renewal of an instance would, whether or not it exists. */
+  public Future<?> requireRenewal(Requester requester, InstanceName name) {
+    return requireLeader(RENEWAL_LEADERLESS_NS).compose(led -> requireWrite(requester, name));
+  }
+
   /** Fails unless the requester may write an instance, and the member may run these checks. */
   public Future<?> admit(Requester requester, InstanceName name, List<HealthCheck> checks) {
     return requireWrite(requester, name).compose(allowed -> policy.admit(loop.context(), checks));

@@ -155,6 +155,69 @@ class EurekaIT {
   }
 
   @Test
+  @Covers("G1")
+  void aCallForUpEndsADrainOfAnyDoorOrIsRefused() {
+    ClusterMember member = cluster.followers().get(0);
+    JsonClient store = new JsonClient(member.clientUrl().getPort());
+    ConsulClient consul = ConsulClient.of(member);
+    eureka.register(instance("pay", "a"));
+    eureka.register(instance("pay", "b"));
+    store.put("/mooring/registry/control/pay/a", "{\"drain\":true}", 0);
+    store.put("/mooring/registry/control/pay/b", "{\"drain\":true}", 0);
+    consul.put("agent/service/register", "{'Name':'pay','ID':'c','Port':81}");
+    consul.put("agent/service/maintenance/c?enable=true", "");
+    store.put(
+        "/mooring/registry/standby/pay/d",
+        "{\"name\":\"pay\",\"endpoints\":[\"http://h:1\"],\"Addr\":\"h:1\",\"status\":\"DRAINED\"}",
+        0);
+    assertThat(eureka.hash("apps")).isEqualTo("OUT_OF_SERVICE_4_");
+
+    assertThat(eureka.code("PUT apps/PAY/a/status?value=UP")).isEqualTo(200);
+    assertThat(eureka.code("DELETE apps/PAY/b/status")).isEqualTo(200);
+    assertThat(eureka.code("PUT apps/PAY/c@127.0.0.1/status?value=UP")).isEqualTo(200);
+    assertThat(eureka.code("PUT apps/PAY/d/status?value=UP")).isEqualTo(409);
+    assertThat(eureka.each("apps", "status"))
+        .containsExactlyInAnyOrder("a UP", "b UP", "c@127.0.0.1 UP", "d OUT_OF_SERVICE");
+  }
+
+  @Test
+  @Covers("G1")
+  void anInstanceJoinsTheSpellingThatConsulHasGivenItsService() {
+    ClusterMember member = cluster.followers().get(0);
+    ConsulClient.of(member).put("agent/service/register", "{'Name':'OrderService','Port':81}");
+    eureka.register(instance("ORDERSERVICE", "e"));
+
+    assertThat(new CatalogueClient(member.clientUrl().getPort()).get("instances").encode())
+        .doesNotContain("/orderservice/")
+        .contains("/OrderService/e");
+    assertThat(eureka.code("PUT apps/ORDERSERVICE/e")).isEqualTo(200);
+    assertThat(eureka.code("DELETE apps/ORDERSERVICE/e")).isEqualTo(200);
+  }
+
+  @Test
+  @Covers("G5")
+  void aFullCatalogueRefusesTheRegistrationAndServesItsLists() {
+    try (MooringCluster small =
+        MooringCluster.builder().eureka().flag("catalogue-max-bytes", "1048576").start()) {
+      eureka = EurekaClient.of(small.member(0));
+      JsonObject metadata = JsonObject.of("a", "x".repeat(20_000));
+      int stored = 0;
+      while (stored < 100
+          && eureka.register(instance("pay", "i" + stored).put("metadata", metadata)) == 204) {
+        stored++;
+      }
+
+      assertThat(stored).isBetween(10, 99);
+      assertThat(eureka.each("apps", "status")).hasSize(stored);
+      assertThat(eureka.each("vips/pay", "status")).hasSize(stored);
+      assertThat(eureka.code("GET apps/delta")).isEqualTo(200);
+      JsonObject tooMuch = item("Register", "more", 100);
+      tooMuch.getJsonObject("instanceInfo").put("metadata", JsonObject.of("a", "x".repeat(21_000)));
+      assertThat(replicate(tooMuch, item("Heartbeat", "i0", 100))).containsExactly(400, 200);
+    }
+  }
+
+  @Test
   void theListenerTellsItsHealth() {
     JsonClient port = new JsonClient(cluster.leader().eurekaUrl().getPort());
     assertThat(port.get("/actuator/health").body()).isEqualTo("{\"status\":\"UP\"}");
