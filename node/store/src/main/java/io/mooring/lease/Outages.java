@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -69,7 +70,7 @@ public final class Outages {
   private boolean hasKnownLeader;
   private long observedNs;
 
-  private volatile long skippedNs;
+  private final AtomicLong skippedNs = new AtomicLong();
   private volatile List<Outage> recent = List.of();
   private volatile int silentMembers;
 
@@ -117,7 +118,7 @@ public final class Outages {
 
   /** Returns the loop's time, plus what tests have {@link #skip skipped}. Any thread. */
   long nowNs() {
-    return loop.nowNs() + skippedNs;
+    return loop.nowNs() + skippedNs.get();
   }
 
   /** Returns the current outages, and those whose clients were back less than 5 minutes ago. */
@@ -128,7 +129,7 @@ public final class Outages {
   /** Lets time pass at once, in which the current outages go on. */
   void skip(long ns) {
     observe();
-    skippedNs += ns;
+    skippedNs.addAndGet(ns);
     observedNs += ns;
     observe();
   }
@@ -152,11 +153,12 @@ public final class Outages {
     if (leaderId == 0) {
       failing.add(CLUSTER);
     }
-    for (long source : List.copyOf(ongoing.keySet())) {
-      if (!failing.contains(source)) {
-        ended.add(outage(source, ongoing.remove(source), nowNs));
+    for (Map.Entry<Long, Long> began : ongoing.entrySet()) {
+      if (!failing.contains(began.getKey())) {
+        ended.add(outage(began.getKey(), began.getValue(), nowNs));
       }
     }
+    ongoing.keySet().retainAll(failing);
     failing.forEach(source -> ongoing.putIfAbsent(source, nowNs));
     publish(nowNs);
   }
