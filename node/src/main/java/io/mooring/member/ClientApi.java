@@ -27,6 +27,7 @@ import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseVerticle;
+import io.mooring.membership.JoinService;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
 import io.mooring.metrics.LeaseMetrics;
@@ -260,6 +261,16 @@ final class ClientApi {
   /** Builds the service for requests that another member forwards to this one as leader. */
   ClusterService clusterService() {
     return services.clusterService(services.core(core.raftLoop()), administration);
+  }
+
+  /** Builds the service that answers newcomers, whose changes the audit log records. */
+  JoinService joinService() {
+    JoinService joins = Newcomers.service(core);
+    if (core.config().audit().file() != null) {
+      Auditor auditor = Objects.requireNonNull(services.core(core.loops().peer()).auditor());
+      joins.onProposal(auditor::proposedByMember);
+    }
+    return joins;
   }
 
   /** Responds to a question of another member's console. On the peer loop. */

@@ -239,7 +239,7 @@ public final class RunningMember implements AutoCloseable {
     background.serve(core.apply()::addLeaseSink);
     core.network()
         .leaderRequests()
-        .open(core.raft(), background.leases(), api.clusterService(), Newcomers.service(core));
+        .open(core.raft(), background.leases(), api.clusterService(), api.joinService());
     core.network().leaderRequests().openInquiries(api::inquire);
     if (!withoutQuorum) {
       listenForClients(api);

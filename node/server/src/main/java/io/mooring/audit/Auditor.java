@@ -68,7 +68,25 @@ public final class Auditor {
     if (origin instanceof Administration administration) {
       administration.proposed = true;
     }
-    Author author = new Author(context, userOf(context, command));
+    record(new Author(origin, userOf(context, command)), command, outcome);
+  }
+
+  /** Records a command that the member proposes without a call, such as for a newcomer. */
+  public void proposedByMember(Command command, Future<Outcome> outcome) {
+    record(
+        new Author(null, Future.succeededFuture("")),
+        command,
+        outcome.compose(Auditor::unlessRefused));
+  }
+
+  private static Future<Outcome> unlessRefused(Outcome outcome) {
+    WireError refusal = outcome.refusal();
+    return refusal == null
+        ? Future.succeededFuture(outcome)
+        : Future.failedFuture(refusal.exception());
+  }
+
+  private void record(Author author, Command command, Future<Outcome> outcome) {
     outcome.onComplete(
         result -> {
           JsonObject change = changes.describe(command, result.result());
@@ -99,7 +117,7 @@ public final class Auditor {
                     needsLogin && name.isEmpty()
                         ? Future.failedFuture(EtcdError.USER_EMPTY.exception())
                         : Future.succeededFuture(name));
-    Author author = new Author(context, user);
+    Author author = new Author(administration, user);
     return call.get()
         .onComplete(
             result -> {
@@ -164,8 +182,7 @@ public final class Auditor {
     final String address;
     final String call;
 
-    Author(CallContext context, Future<String> user) {
-      Origin origin = context.origin();
+    Author(@Nullable Origin origin, Future<String> user) {
       this.user = user;
       this.address = origin == null ? "" : origin.clientAddress();
       this.call = origin == null ? "internal" : origin.callName();

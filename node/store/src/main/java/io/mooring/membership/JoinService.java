@@ -1,8 +1,10 @@
 package io.mooring.membership;
 
+import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.eventloop.Loop;
+import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.membership.LeaderDecision.Change;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.slf4j.Logger;
@@ -45,6 +48,7 @@ public final class JoinService {
 
   private Map<Long, Progress> learners = Map.of();
   private boolean busy;
+  private BiConsumer<Command, Future<Outcome>> observer = (command, outcome) -> {};
 
   /** Where a learner has stood since some time, as the leader of a term sees it. */
   private record Progress(long term, long matchIndex, long sinceNs) {}
@@ -69,6 +73,11 @@ public final class JoinService {
     this.links = links;
     this.receivesSnapshot = receivesSnapshot;
     this.stallNs = STALL_TIMEOUTS * electionTimeoutNs;
+  }
+
+  /** Reports each change that this service proposes, on its loop. Call it before any request. */
+  public void onProposal(BiConsumer<Command, Future<Outcome>> listener) {
+    observer = listener;
   }
 
   /** Serves {@link LeaderDecision#join}. The future never fails. */
@@ -114,13 +123,13 @@ public final class JoinService {
   private Future<JoinAnswer> carryOut(
       Change change, Function<Facts, Step> decision, long deadlineNs) {
     LOG.info("{}", change.description());
-    return consensus
-        .propose(loop, change.command(), deadlineNs)
-        .compose(
-            outcome ->
-                outcome.refusal() == null
-                    ? step(decision, deadlineNs)
-                    : obstacle(outcome.refusal().text()));
+    Future<Outcome> proposed = consensus.propose(loop, change.command(), deadlineNs);
+    observer.accept(change.command(), proposed);
+    return proposed.compose(
+        outcome ->
+            outcome.refusal() == null
+                ? step(decision, deadlineNs)
+                : obstacle(outcome.refusal().text()));
   }
 
   private Facts facts(View view) {

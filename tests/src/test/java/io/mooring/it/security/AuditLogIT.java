@@ -3,8 +3,13 @@ package io.mooring.it.security;
 import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mooring.it.ServerProcess;
+import io.mooring.it.SmallDisk;
 import io.mooring.testing.JsonClient;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.Tools;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonArray;
@@ -15,10 +20,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 class AuditLogIT {
 
   private static final String SECRET = "s3cret";
+  private static final String WRITTEN = "mooring_audit_lines_total";
+  private static final String DROPPED = "mooring_audit_dropped_lines_total";
 
   @TempDir static Path directory;
 
@@ -151,6 +161,58 @@ class AuditLogIT {
         .allMatch(each -> each.getString("call").startsWith("POST /"))
         .extracting(each -> each.getString("action"))
         .containsExactly("lease-grant", "write");
+  }
+
+  @Test
+  @Tag("long")
+  void aFullDiskStopsNoWriteAndLeavesOnlyWholeLines() throws Exception {
+    Path disk = Files.createDirectory(directory.resolve("small"));
+    assumeTrue(SmallDisk.canMount(disk), "SKIPPED no mounts of one's own here");
+    int port = Tools.freePort();
+    List<String> command = new ArrayList<>(ServerProcess.javaCommand());
+    command.addAll(
+        List.of(
+            "--data-dir=" + directory.resolve("data"),
+            "--listen-client-urls=" + ServerProcess.url(port),
+            "--advertise-client-urls=" + ServerProcess.url(port),
+            "--listen-peer-urls=" + ServerProcess.url(Tools.freePort()),
+            "--audit-log=" + disk.resolve("audit.log")));
+    try (ServerProcess server =
+        ServerProcess.run(SmallDisk.around(disk, "4k", command), Map.of(), port)) {
+      server.awaitOutput("ready to serve client requests");
+      JsonClient client = new JsonClient(port);
+      int puts = 70; // more than a page of 64 KiB takes
+      for (int i = 0; i < puts; i++) {
+        client.put("k".repeat(1000) + i, "", 0);
+      }
+      MetricsPage metrics =
+          await()
+              .atMost(Duration.ofSeconds(30))
+              .until(
+                  () -> MetricsPage.of(port),
+                  page -> page.value(WRITTEN) + page.value(DROPPED) == puts);
+      assertThat(metrics.value(DROPPED)).isPositive();
+      Path file = Path.of("/proc/" + server.pid() + "/root" + disk.resolve("audit.log"));
+      // The member tries every second to report the gap, and takes back what does not fit.
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .ignoreExceptions()
+          .until(
+              () ->
+                  Files.readAllLines(file).stream()
+                          .map(JsonObject::new)
+                          .filter(line -> line.containsKey("keys"))
+                          .count()
+                      == (long) metrics.value(WRITTEN));
+
+      Files.delete(file);
+      client.put("/after", "", 0);
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .ignoreExceptions()
+          .until(() -> Files.readString(file).contains("/after"));
+      assertThat(server.output()).contains("cannot be written", "No space left on device");
+    }
   }
 
   private static void registerWithEureka(ClusterMember at, String id) {
