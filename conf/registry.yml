@@ -6,7 +6,7 @@ listen-client-urls: http://0.0.0.0:2379
 advertise-client-urls: http://localhost:2379
 # All data is on the heap: 2.5 times what the store takes, and 32 MiB. A million keys of 300 bytes under
 # leases take 670 MiB, so start with MOORING_JAVA_OPTS=-Xmx1750m ("Memory" in
-# docs/production.md). Writes are refused before the heap is full; members need equal heaps.
+# docs/sizing.md). Writes are refused before the heap is full; members need equal heaps.
 storage-engine: memory
 auto-compaction-mode: revision
 auto-compaction-retention: "10000"

@@ -1,0 +1,359 @@
+package io.mooring.it.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
+import io.mooring.client.Tls;
+import io.mooring.it.ServerProcess;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.Sources;
+import io.mooring.testing.Tools;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Follows docs/production.md: it runs every block of commands and writes every file, in order. The
+ * first line of a block says where it runs, or which file it is.
+ *
+ * <p>A machine is a directory and three ports on the loopback address. The test stands in for what
+ * needs root or another host: {@code apt}, {@code scp}, {@code sudo}, {@code chown}, and systemd,
+ * whose commands it takes from the package's units. The application is the Java client with the
+ * page's properties.
+ */
+@Tag("long")
+class ProductionPageIT {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Path UNITS = Sources.root().resolve("conf/packages/deb");
+  private static final Pattern BLOCK = Pattern.compile("(?s)```\\w*\n(?:# ([^\n]+)\n)?(.*?)```");
+  private static final Pattern HOST =
+      Pattern.compile("(10\\.0\\.0\\.([123])|0\\.0\\.0\\.0|127\\.0\\.0\\.1)(?::(2379|238[01]))?");
+  private static final Pattern SCP = Pattern.compile("scp -r (\\S+) 10\\.0\\.0\\.([123]):(\\S+)");
+  private static final String OFFER = "/config/shop/shop/offer";
+
+  @TempDir Path directory;
+
+  private final List<Machine> machines = new ArrayList<>();
+  private final List<String> sectionsLeft = new ArrayList<>();
+
+  /** The lines whose effect lasts in the shell of the workstation. */
+  private final StringBuilder session = new StringBuilder();
+
+  private Path workstation;
+
+  @AfterEach
+  void stop() {
+    machines.forEach(Machine::kill);
+  }
+
+  @Test
+  void thePageLeadsFromEmptyMachinesToARestoredCluster() throws Exception {
+    Path promtool = Tools.need("promtool", "prometheus");
+    workstation = Files.createDirectory(directory.resolve("workstation"));
+    for (String name : List.of("a", "b", "c")) {
+      machines.add(new Machine(name, machines.size() + 1));
+    }
+    String page = Sources.read(Sources.root().resolve("docs/production.md"));
+    sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
+
+    assertThat(follow("Install").lines().filter(line -> line.contains("https://"))).hasSize(3);
+
+    follow("Users");
+    assertThat(
+            shell(
+                workstation,
+                session + "ETCDCTL_USER= ETCDCTL_PASSWORD= mooring get a 2>&1 || true"))
+        .containsPattern("user name is empty|--user");
+
+    follow("An application");
+    try (MooringClient shop = application()) {
+      var unused = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
+      assertThat(shop.blocking().instances("shop")).hasSize(1);
+      shop.blocking().put(OFFER, "pears");
+    }
+
+    follow("Backups");
+    Path backup = machines.get(0).onlyBackup();
+
+    follow("Alerts");
+    Files.copy(
+        Sources.root().resolve("conf/monitoring/alerts.yml"), workstation.resolve("alerts.yml"));
+    shell(workstation, promtool + " check config prometheus.yml");
+    for (Machine machine : machines) {
+      assertThat(Files.readString(workstation.resolve("prometheus.yml")))
+          .contains("127.0.0.1:" + machine.port("2381"));
+      MetricsPage metrics = MetricsPage.of(machine.port("2381"));
+      assertThat(metrics.value("mooring_backup_last_timestamp_seconds")).isPositive();
+    }
+    assertThat(shell(directory, "cat */var/log/mooring/audit.log"))
+        .containsPattern("\"user\":\"shop\".*" + OFFER);
+
+    Machine lost = machines.get(2);
+    lost.kill();
+    shell(lost.root, "rm -r var/lib/mooring/member");
+    follow("Replace a dead member");
+    awaitReady();
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(shell(directory, "cat */var/log/mooring/audit.log"))
+                    .contains("member-remove", "member-add", "member-promote"));
+    // Only with the new member's vote is there a majority now.
+    machines.get(0).stop();
+    atWorkstation("mooring put " + OFFER + " plums --command-timeout 60s");
+
+    for (Machine machine : machines) {
+      Files.copy(backup, machine.path("/var/backups/mooring/restore.db"));
+    }
+    follow("Restore");
+    awaitReady();
+    assertThat(atWorkstation("mooring get " + OFFER)).contains("pears");
+
+    assertThat(sectionsLeft).as("sections with blocks").noneMatch(text -> text.contains("```"));
+  }
+
+  /** Runs the blocks of a section, and returns the output of its last command. */
+  private String follow(String heading) throws Exception {
+    String section =
+        sectionsLeft.stream()
+            .filter(text -> text.startsWith(heading + "\n"))
+            .findAny()
+            .orElseThrow();
+    sectionsLeft.remove(section);
+    String output = "";
+    for (MatchResult block : BLOCK.matcher(section).results().toList()) {
+      String where = block.group(1);
+      assertThat(where).as("the first line of %s", block.group()).isNotNull();
+      if (!where.startsWith("on ")) {
+        writeFile(where, block.group(2));
+        continue;
+      }
+      for (String command : block.group(2).replace("\\\n", "").lines().toList()) {
+        switch (where) {
+          case "on your workstation" -> output = atWorkstation(command);
+          case "on the replaced machine" -> machines.get(2).run(command);
+          case "on each machine" -> {
+            for (Machine machine : machines) {
+              machine.run(command);
+            }
+          }
+          default -> throw new AssertionError("no such place: " + where);
+        }
+      }
+    }
+    return output;
+  }
+
+  private void writeFile(String name, String text) throws IOException {
+    if (!name.startsWith("/")) {
+      Files.writeString(workstation.resolve(name), machines.get(0).withHosts(text));
+      return;
+    }
+    for (Machine machine : machines) {
+      String own =
+          text.replace("name: a\n", "name: " + machine.name + "\n")
+              .replace("-urls: https://10.0.0.1:", "-urls: https://10.0.0." + machine.number + ":");
+      if (own.contains("<the text of backup.password>")) {
+        own = own.replace("<the text of backup.password>", password("backup"));
+      }
+      Files.writeString(machine.path(name), machine.localized(own));
+    }
+  }
+
+  private String atWorkstation(String command) throws Exception {
+    Matcher copy = SCP.matcher(command);
+    if (copy.matches()) {
+      Path home = machines.get(Integer.parseInt(copy.group(2)) - 1).root;
+      return shell(workstation, "cp -r " + copy.group(1) + " " + home.resolve(copy.group(3)));
+    }
+    String line = machines.get(0).withHosts(command) + "\n";
+    if (line.startsWith("export ") || line.startsWith("umask ")) {
+      session.append(line);
+      return "";
+    }
+    if (line.startsWith("mooring status")) {
+      awaitReady();
+    }
+    return shell(workstation, session + line);
+  }
+
+  private MooringClient application() throws IOException {
+    Properties properties = new Properties();
+    properties.load(
+        new StringReader(Files.readString(workstation.resolve("application.properties"))));
+    Path deployedCa = Path.of(properties.getProperty("mooring.tls.ca-file")).getFileName();
+    String user = properties.getProperty("mooring.username");
+    return MooringClient.builder()
+        .endpoints(properties.getProperty("mooring.endpoints"))
+        .tls(Tls.trusting(workstation.resolve("certs/a").resolve(deployedCa)))
+        .user(user, password(user))
+        .timeout(PATIENCE)
+        .build();
+  }
+
+  private String password(String user) throws IOException {
+    return Files.readString(workstation.resolve(user + ".password")).strip();
+  }
+
+  private void awaitReady() {
+    machines.forEach(Machine::awaitReady);
+  }
+
+  /** Runs a script, which must succeed, and returns its output. */
+  private static String shell(Path in, String script) throws Exception {
+    String mooring =
+        ServerProcess.javaCommand().stream()
+            .collect(Collectors.joining("' '", "mooring() { '", "' \"$@\"; }\n"));
+    ProcessBuilder builder =
+        new ProcessBuilder("sh", "-ec", mooring + script)
+            .directory(in.toFile())
+            .redirectErrorStream(true);
+    builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
+    Process process = builder.start();
+    process.getOutputStream().close();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as("%s%n%s", script, output).isZero();
+    return output;
+  }
+
+  /** Returns the value of a setting in a unit of the package. */
+  private static String setting(String unit, String name) {
+    return Sources.read(UNITS.resolve(unit))
+        .lines()
+        .filter(line -> line.startsWith(name + "="))
+        .map(line -> line.substring(name.length() + 1))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError(unit + " has no " + name));
+  }
+
+  private final class Machine {
+    final String name;
+    final int number;
+    final Path root;
+    private final Map<String, Integer> ports = new HashMap<>();
+    private @Nullable ServerProcess server;
+
+    Machine(String name, int number) throws IOException {
+      this.name = name;
+      this.number = number;
+      this.root = Files.createDirectory(directory.resolve(name));
+    }
+
+    int port(String onPage) {
+      return ports.computeIfAbsent(onPage, any -> Tools.freePort());
+    }
+
+    Path path(String absolute) {
+      return root.resolve(absolute.substring(1));
+    }
+
+    /** Replaces the hosts and ports of the page; those without a number are this machine's. */
+    String withHosts(String text) {
+      return HOST.matcher(text.replace("10.0.0.0/16", "127.0.0.0/8"))
+          .replaceAll(
+              host -> {
+                Machine meant =
+                    host.group(2) == null
+                        ? this
+                        : machines.get(Integer.parseInt(host.group(2)) - 1);
+                return "127.0.0.1" + (host.group(3) == null ? "" : ":" + meant.port(host.group(3)));
+              });
+    }
+
+    String localized(String text) {
+      return withHosts(text).replaceAll("(?<=[ =])/(etc|var)/", root + "/$1/");
+    }
+
+    void run(String line) throws Exception {
+      String command = line.replaceFirst("^sudo (-u mooring )?", "");
+      if (command.startsWith("apt install ")) {
+        install();
+      } else if (command.matches("systemctl (start|enable --now)( --no-block)? mooring")) {
+        start();
+      } else if (command.equals("systemctl stop mooring")) {
+        stop();
+      } else if (command.equals("systemctl start mooring-backup")) {
+        String unit = "mooring-backup.service";
+        String environment = setting(unit, "EnvironmentFile").substring(1);
+        String save = setting(unit, "ExecStart").replace("/usr/bin/", "");
+        shell(root, localized("set -a; . " + environment + "; " + save));
+      } else if (!command.startsWith("chown ")) {
+        shell(root, localized(command));
+      }
+    }
+
+    private void install() throws IOException {
+      for (String made :
+          List.of(
+              "/etc/mooring",
+              "/etc/default",
+              "/var/backups/mooring",
+              "/var/lib/" + setting("mooring.service", "StateDirectory"),
+              "/var/log/" + setting("mooring.service", "LogsDirectory"))) {
+        Files.createDirectories(path(made));
+      }
+    }
+
+    private void start() {
+      List<String> command = List.of(localized(setting("mooring.service", "ExecStart")).split(" "));
+      server = ServerProcess.bare(Map.of(), command.subList(1, command.size()));
+    }
+
+    void awaitReady() {
+      server.awaitOutput("ready to serve client requests");
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .untilAsserted(
+              () ->
+                  assertThat(MetricsPage.get(port("2381"), "/readyz"))
+                      .as(server.output())
+                      .isEqualToIgnoringWhitespace("ok"));
+    }
+
+    void stop() {
+      if (server != null) {
+        server.sigterm();
+        assertThat(server.awaitEnd()).as(server.output()).isZero();
+        kill();
+      }
+    }
+
+    void kill() {
+      if (server != null) {
+        server.close();
+        server = null;
+      }
+    }
+
+    Path onlyBackup() throws IOException {
+      try (Stream<Path> files = Files.list(path("/var/backups/mooring"))) {
+        List<Path> backups = files.toList();
+        assertThat(backups).hasSize(1);
+        return backups.get(0);
+      }
+    }
+  }
+}
