@@ -49,7 +49,8 @@ class AccessTableTest {
   /** A new RPC counts as one that changes something, until it is listed here. */
   private static final Pattern CHANGES_NOTHING =
       Pattern.compile(
-          "KV/Range(Stream)?|Watch/Watch|Lease/Lease(KeepAlive|TimeToLive|Leases)|Cluster/MemberList"
+          "KV/Range(Stream)?|Watch/Watch|Lease/Lease(KeepAlive|TimeToLive|Leases)"
+              + "|Cluster/MemberList"
               + "|Maintenance/(Status|Defragment|Hash|HashKV|Snapshot|Downgrade)"
               + "|Auth/(AuthStatus|Authenticate|(User|Role)(Get|List))"
               + "|Election/(Leader|Observe)|Health/.*");

@@ -1,5 +1,6 @@
 package io.mooring.audit;
 
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
@@ -169,11 +170,19 @@ public final class Auditor {
       line.put("result", "ok");
     } else if (failure instanceof EtcdException known) {
       WireError error = known.error();
-      boolean unknown = error instanceof EtcdError etcd && OUTCOME_UNKNOWN.contains(etcd);
-      line.put("result", unknown ? "unknown" : "refused").put("error", KeyText.of(error.text()));
+      line.put("result", isOutcomeUnknown(error) ? "unknown" : "refused")
+          .put("error", KeyText.of(error.text()));
     } else {
       line.put("result", "unknown");
     }
+  }
+
+  private static boolean isOutcomeUnknown(WireError error) {
+    if (error instanceof EtcdError etcd) {
+      return OUTCOME_UNKNOWN.contains(etcd);
+    }
+    // The connection to the leader can fail after that has got a forwarded call.
+    return error.code() == Code.UNAVAILABLE || error.code() == Code.DEADLINE_EXCEEDED;
   }
 
   /** Who has caused a change. Read when it begins, since the client may leave before it ends. */
