@@ -1,5 +1,6 @@
 package io.mooring.tidy;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -8,25 +9,27 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The layers of the project's packages. It reads sources rather than classes, and so sees every
- * module, also those that are not on the class path of this one.
+ * The rules for imports that the compiler does not enforce. It keeps the order of the modules; this
+ * class keeps the order of the packages inside each, and keeps the dialects to the registry's
+ * module although Maven also gives them the layers below it.
  */
 final class ImportRules {
 
   /**
-   * One layer in each line, from the top down. A package may use those of the lines below it, and
-   * no other: none from its own line either. Names are relative to {@code io.mooring}, which is
-   * {@code .} itself; {@code a..} is a package with its subpackages, which may use each other. That
-   * is for the libraries of the client, whose internal packages throw their public exceptions.
+   * For each module with several packages, one layer in each line, from the top down. A package may
+   * use those of the lines below it, and no other of its module: none from its own line either.
+   * Names are relative to {@code io.mooring}, which is {@code .} itself; {@code a..} is a package
+   * with its subpackages, which may use each other. That is for the libraries of the client, whose
+   * internal packages throw their public exceptions.
    */
   static final String LAYERS =
       """
-      # what programs and their tests add to the client
-      testkit   client.vertx..   client.grpc..   client.spring..
+      # testkit
+      testkit
       testkit.internal   testkit.internal.server
       testkit.internal.bridge
 
-      # the program
+      # cli
       server
       cli
       cli.admin   cli.auth   cli.cert   cli.cluster   cli.importing
@@ -34,70 +37,82 @@ final class ImportRules {
       cli.process
       cli.command   cli.plugin
 
-      # other registries' protocols
-      dialect.consul   dialect.eureka
-
-      # the simulator
+      # sim
       sim.cluster
       sim
-      simulated
+      simulated   check
 
-      # a member
+      # bench
+      bench   bench.engine
+      bench.load   bench.report
+      bench.target
+      bench.client
+
+      # node
       .   member.control
       member
       member.bootstrap   member.peers
       member.datadir   member.listeners   metrics
 
-      # serving clients
-      console   dialect   registry.api
+      # node/registry
+      dialect   registry.api
       registry.web
       health
-      registry.leader
-      net.http   net.gateway   registry.dns
-      net.grpc
-      service
+      registry.leader   registry.dns
       catalogue.control
       catalogue.store
-      audit   diagnostics   service.inquiry   service.leader   service.local
-      service.call
-      admission   auth   backup   background   membership   watch
       catalogue
       registry.json
-      config   read
-      config.catalogue
-      lease   snapshot
 
-      # replicating
+      # node/server
+      net.http   net.gateway
+      net.grpc
+      service
+      audit   diagnostics   service.inquiry   service.leader   service.local
+      service.call
+      auth
+      config
+      config.catalogue
+
+      # node/store
+      admission   backup   background   membership   watch
+      read
+      lease   snapshot
       apply
       apply.largedelete
       raft
       machine
       machine.auth
       machine.mvcc
-      machine.cluster   machine.hash   machine.lease
-      log   peer
+      machine.cluster   machine.hash   machine.lease   backup.bolt
 
-      # threads and sockets
+      # node/consensus
+      log   peer
+      raft.core
+
+      # node/base
       net.dial
       net.tls
       eventloop
       net.vertx
-      net.http2   raft.core   backup.bolt
+      net.http2
       base
 
-      # what knows nothing of a member
-      bench   bench.engine
-      bench.load   bench.report
-      bench.target
-      bench.client
-      client..   check   storage.lmdb   storage.memory   storage.rocksdb
+      # client, and its adapters
+      client..
+
+      # storage-common
       api.storage.ordered
-      api.storage.heap   api.storage.transfer
+      api.storage.heap
       api.storage.tree
+
+      # api
+      api.storage.transfer
       api.storage   api.error
-      api.authpb   api.etcdserverpb   api.health   api.internalpb   api.mvccpb   api.v3electionpb
-      api.v3lockpb
       """;
+
+  /** A dialect uses the registry, and etcd's errors and messages. */
+  private static final Set<String> FOR_DIALECTS = Set.of("node/registry", "api");
 
   private static final Pattern PACKAGE = Pattern.compile("(?m)^package io\\.mooring([\\w.]*);");
   private static final Pattern CLASS =
@@ -107,9 +122,10 @@ final class ImportRules {
   private record Place(String name, int layer) {}
 
   private final List<List<String>> layers;
+  private final Map<String, String> moduleOfPackage = new HashMap<>();
+  private final Set<String> faults = new TreeSet<>();
 
-  /** Reads a table such as {@link #LAYERS}. */
-  ImportRules(String table) {
+  private ImportRules(String table) {
     layers =
         table
             .lines()
@@ -121,37 +137,53 @@ final class ImportRules {
   /**
    * Returns the violations, one line each.
    *
+   * @param table such as {@link #LAYERS}
    * @param texts the main sources, by path from the root
    */
-  Set<String> check(Map<String, String> texts) {
-    Set<String> faults = new TreeSet<>();
-    texts.forEach((file, text) -> checkFile(file, SourceRules.code(text), faults));
-    return faults;
+  static Set<String> check(String table, Map<String, String> texts) {
+    ImportRules rules = new ImportRules(table);
+    texts.forEach(rules::addPackage);
+    texts.forEach((file, text) -> rules.checkFile(file, SourceRules.code(text)));
+    return rules.faults;
   }
 
-  private void checkFile(String file, String code, Set<String> faults) {
-    Matcher declared = PACKAGE.matcher(code);
-    if (!declared.find()) {
+  private void addPackage(String file, String text) {
+    String name = packageOf(text);
+    if (name == null) {
       faults.add(file + " is not in a package below io.mooring");
       return;
     }
-    Place from = placeOf(declared.group(1), faults);
+    String other = moduleOfPackage.putIfAbsent(name, moduleOf(file));
+    if (other != null && !other.equals(moduleOf(file))) {
+      faults.add("the package " + name + " is in two modules");
+    }
+  }
+
+  private void checkFile(String file, String code) {
+    String from = packageOf(code);
+    String module = moduleOf(file);
     for (Matcher used = CLASS.matcher(code); from != null && used.find(); ) {
-      Place to = placeOf(used.group(1), faults);
-      if (to != null && !to.equals(from) && to.layer() <= from.layer()) {
-        faults.add(file + " uses " + used.group() + ", which is not below " + from.name());
+      String to = relative(used.group(1));
+      // Packages without sources are generated from the messages in api.
+      String usedModule = moduleOfPackage.getOrDefault(to, "api");
+      if (!usedModule.equals(module)) {
+        if (module.startsWith("dialect-") && !FOR_DIALECTS.contains(usedModule)) {
+          faults.add(file + " uses " + used.group() + ", which is not in the registry's module");
+        }
+      } else if (!to.equals(from) && moduleOfPackage.containsKey(to) && !mayUse(from, to)) {
+        faults.add(file + " uses " + used.group() + ", which is not below " + from);
       }
     }
   }
 
-  /**
-   * Returns the place with the longest name that stands for a package; without one, null and a
-   * fault.
-   *
-   * @param suffix what follows {@code io.mooring} in the name of the package
-   */
-  private Place placeOf(String suffix, Set<String> faults) {
-    String name = suffix.isEmpty() ? "." : suffix.substring(1);
+  private boolean mayUse(String from, String to) {
+    Place user = placeOf(from);
+    Place used = placeOf(to);
+    return user == null || used == null || used.equals(user) || used.layer() > user.layer();
+  }
+
+  /** Returns the place with the longest name for a package; without one, null and a fault. */
+  private Place placeOf(String name) {
     Place found = null;
     for (int i = 0; i < layers.size(); i++) {
       for (String listed : layers.get(i)) {
@@ -161,9 +193,23 @@ final class ImportRules {
       }
     }
     if (found == null) {
-      faults.add("the package io.mooring" + suffix + " has no layer in ImportRules");
+      faults.add("the package " + name + " has no layer in ImportRules");
     }
     return found;
+  }
+
+  /** Returns the name of a source's package as the table has it, or null outside the project's. */
+  private static String packageOf(String text) {
+    Matcher declared = PACKAGE.matcher(text);
+    return declared.find() ? relative(declared.group(1)) : null;
+  }
+
+  private static String relative(String afterMooring) {
+    return afterMooring.isEmpty() ? "." : afterMooring.substring(1);
+  }
+
+  private static String moduleOf(String file) {
+    return file.substring(0, file.indexOf("/src/"));
   }
 
   /** Whether a name such as {@code a.b} or {@code a..} stands for a package. */

@@ -44,7 +44,7 @@ class TidyTest {
   @Test
   void noPackageUsesOneThatIsNotBelowIt() {
     assertThat(mainSources()).hasSizeGreaterThan(500);
-    assertThat(new ImportRules(ImportRules.LAYERS).check(mainSources())).isEmpty();
+    assertThat(ImportRules.check(ImportRules.LAYERS, mainSources())).isEmpty();
   }
 
   @Test
@@ -88,18 +88,38 @@ class TidyTest {
     assertThat(layerFaults("low.a", "import io.mooring.low.b.X;")).isEmpty();
     assertThat(layerFaults("low", "/** {@link io.mooring.top.X} */")).isEmpty();
     assertThat(layerFaults("left", "import static io.mooring.top.X.y;"))
-        .containsExactly("F uses io.mooring.top.X, which is not below left");
+        .containsExactly("m/src/F uses io.mooring.top.X, which is not below left");
     assertThat(layerFaults("left", "class F { char c = '\"'; io.mooring.right.X x; }")).hasSize(1);
     assertThat(layerFaults("low", "import io.mooring.low.high.X;")).hasSize(1);
     assertThat(layerFaults("top", "import io.mooring.X;")).hasSize(1);
-    assertThat(layerFaults("lowest", ""))
-        .containsExactly("the package io.mooring.lowest has no layer in ImportRules");
-    assertThat(layerFaults("top.below", "")).hasSize(1);
+    assertThat(layerFaults("top.below", "import io.mooring.low.X;"))
+        .containsExactly("the package top.below has no layer in ImportRules");
+  }
+
+  @Test
+  void theLayerCheckerKnowsTheModules() {
+    assertThat(importFaults("other", "left", ""))
+        .containsExactly("the package left is in two modules");
+    assertThat(importFaults("other", "own", "import io.mooring.top.X;")).isEmpty();
+    assertThat(importFaults("dialect-x", "own", "import io.mooring.catalogue.X;")).isEmpty();
+    assertThat(importFaults("dialect-x", "own", "import io.mooring.top.X;"))
+        .containsExactly(
+            "dialect-x/src/F uses io.mooring.top.X, which is not in the registry's module");
   }
 
   private static Set<String> layerFaults(String from, String text) {
-    return new ImportRules(". low.high\ntop\nleft right\nlow..")
-        .check(Map.of("F", "package io.mooring." + from + ";\n" + text));
+    return importFaults("m", from, text);
+  }
+
+  /** Checks one file beside a module {@code m} with some packages, and the registry's module. */
+  private static Set<String> importFaults(String module, String from, String text) {
+    Map<String, String> files = new TreeMap<>();
+    for (String name : List.of("", ".top", ".left", ".right", ".low", ".low.b", ".low.high")) {
+      files.put("m/src/X" + name, "package io.mooring" + name + ";");
+    }
+    files.put("node/registry/src/X", "package io.mooring.catalogue;");
+    files.put(module + "/src/F", "package io.mooring." + from + ";\n" + text);
+    return ImportRules.check(". low.high\ntop\nleft right\nlow..", files);
   }
 
   @Test
