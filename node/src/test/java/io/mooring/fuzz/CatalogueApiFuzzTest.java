@@ -47,7 +47,8 @@ class CatalogueApiFuzzTest {
               "register",
               "{"
                   + NAME
-                  + ",'endpoints':['http://[::1]:1'],'checks':[{'id':'c','url':'http://127.0.0.1:1/',"
+                  + ",'endpoints':['http://[::1]:1'],"
+                  + "'checks':[{'id':'c','url':'http://127.0.0.1:1/',"
                   + "'interval':'1m','timeout':'1s','passes':1,'failures':2,'method':'GET',"
                   + "'headers':{'a':'b'},'body':'','redirects':true,'verify':false}]}"),
           new Post("renew", "{" + NAME + ",'check':'ttl','status':'warning','reason':'r'}"),
@@ -104,8 +105,9 @@ class CatalogueApiFuzzTest {
     try (Socket socket = new Socket("127.0.0.1", node.clientPort())) {
       socket.setSoTimeout(60_000);
       String head =
-          "%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
-              .formatted(line, body.length);
+          line
+              + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+              + ("Content-Length: " + body.length + "\r\n\r\n");
       socket.getOutputStream().write((head + new String(body, ISO_8859_1)).getBytes(ISO_8859_1));
       assertThat(new String(socket.getInputStream().readNBytes(12), ISO_8859_1))
           .as("%s %s", line, new String(body, UTF_8))

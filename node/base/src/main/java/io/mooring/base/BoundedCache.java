@@ -1,77 +1,126 @@
 package io.mooring.base;
 
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A cache with a limit in bytes, which evicts the least recently used entries. Any thread. */
+/**
+ * A cache with a limit in bytes. A put that exceeds it evicts the least recently used entries, so
+ * many that the next puts need not. Any thread; nothing waits.
+ */
 public final class BoundedCache {
 
   /** The map's node and the records around a key and its value. */
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-  private record Entry(Object value, long bytes) {}
+  /** An eviction frees one part in so many of the cache. */
+  private static final int EVICTED_PART = 8;
+
+  private static final class Entry {
+    final Object value;
+    final long bytes;
+    volatile long lastUse;
+
+    Entry(Object value, long bytes, long lastUse) {
+      this.value = value;
+      this.bytes = bytes;
+      this.lastUse = lastUse;
+    }
+  }
+
+  /** An entry with its last use at one moment, since that must not change during a sort. */
+  private record Candidate(Object key, Entry entry, long lastUse) {}
 
   private final long maxBytes;
-  private final Map<Object, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
-  private long bytes;
+  private final Map<Object, Entry> entries = new ConcurrentHashMap<>();
+  private final AtomicLong bytes = new AtomicLong();
+
+  /** Only puts advance it, so that gets share no write. Its even values are the times of gets. */
+  private final AtomicLong clock = new AtomicLong();
 
   public BoundedCache(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
   /** Returns the value of a key; null if it has none. */
-  public synchronized @Nullable Object get(Object key) {
+  public @Nullable Object get(Object key) {
     Entry entry = entries.get(key);
-    return entry == null ? null : entry.value;
+    if (entry == null) {
+      return null;
+    }
+    entry.lastUse = clock.get();
+    return entry.value;
   }
 
   /**
-   * Replaces the value of a key. One that is larger than the whole cache only removes the old one.
+   * Replaces the value of a key. One that would fill the cache alone only removes the old one.
    *
    * @param heldBytes the heap that the key and the value hold
    */
-  public synchronized void put(Object key, Object value, long heldBytes) {
-    Entry old = entries.remove(key);
-    bytes -= old == null ? 0 : old.bytes;
-    Entry entry = new Entry(value, heldBytes + ENTRY_OVERHEAD_BYTES);
-    if (entry.bytes > maxBytes) {
-      return;
-    }
-    for (Iterator<Entry> oldest = entries.values().iterator(); bytes + entry.bytes > maxBytes; ) {
-      bytes -= oldest.next().bytes;
-      oldest.remove();
-    }
-    entries.put(key, entry);
-    bytes += entry.bytes;
+  public void put(Object key, Object value, long heldBytes) {
+    update(key, old -> true, value, heldBytes);
   }
 
   /**
    * Like {@link #put}, unless the key has a value that may stay.
    *
-   * @return the value that the key has now, which may have been evicted at once
+   * @return the value that has stayed, or else the new one
    */
-  public synchronized Object putUnless(
-      Predicate<Object> mayStay, Object key, Object value, long heldBytes) {
-    Object old = get(key);
-    if (old != null && mayStay.test(old)) {
-      return old;
-    }
-    put(key, value, heldBytes);
-    return value;
+  public Object putUnless(Predicate<Object> mayStay, Object key, Object value, long heldBytes) {
+    Entry current = update(key, old -> old == null || !mayStay.test(old.value), value, heldBytes);
+    return current == null ? value : current.value;
   }
 
   /** Like {@link #put}, but only if the key still has this value. */
-  public synchronized void resize(Object key, Object value, long heldBytes) {
-    if (value.equals(get(key))) {
-      put(key, value, heldBytes);
-    }
+  public void resize(Object key, Object value, long heldBytes) {
+    update(key, old -> old != null && old.value.equals(value), value, heldBytes);
   }
 
   /** Returns the heap that its entries hold. */
-  public synchronized long bytes() {
-    return bytes;
+  public long bytes() {
+    return bytes.get();
+  }
+
+  private @Nullable Entry update(
+      Object key, Predicate<@Nullable Entry> replace, Object value, long heldBytes) {
+    Entry added = new Entry(value, heldBytes + ENTRY_OVERHEAD_BYTES, clock.addAndGet(2) - 1);
+    boolean fits = added.bytes <= bytesAfterEviction();
+    Entry current =
+        entries.compute(
+            key,
+            (same, old) -> {
+              if (!replace.test(old)) {
+                return old;
+              }
+              bytes.addAndGet((fits ? added.bytes : 0) - (old == null ? 0 : old.bytes));
+              return fits ? added : null;
+            });
+    if (bytes.get() > maxBytes) {
+      evict();
+    }
+    return current;
+  }
+
+  private long bytesAfterEviction() {
+    return maxBytes - maxBytes / EVICTED_PART;
+  }
+
+  private void evict() {
+    List<Candidate> candidates = new ArrayList<>();
+    entries.forEach((key, entry) -> candidates.add(new Candidate(key, entry, entry.lastUse)));
+    candidates.sort(Comparator.comparingLong(Candidate::lastUse));
+    for (Candidate oldest : candidates) {
+      if (bytes.get() <= bytesAfterEviction()) {
+        return;
+      }
+      if (entries.remove(oldest.key, oldest.entry)) {
+        bytes.addAndGet(-oldest.entry.bytes);
+      }
+    }
   }
 }

@@ -1,7 +1,9 @@
 package io.mooring.base;
 
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +21,7 @@ public final class Dangers {
   public static final class Danger {
     private final String id;
     private final String title;
-    private volatile @Nullable String advice;
+    private final AtomicReference<@Nullable String> advice = new AtomicReference<>();
 
     private Danger(String id, String title) {
       this.id = id;
@@ -36,7 +38,7 @@ public final class Dangers {
 
     /** Returns the text with which it is raised; null while it is clear. */
     public @Nullable String advice() {
-      return advice;
+      return advice.get();
     }
 
     /**
@@ -45,23 +47,21 @@ public final class Dangers {
      * @param newAdvice sentences that say what is wrong and what to do. Every user of the console
      *     sees them, so they name no namespace, service or key
      */
-    public synchronized void raise(String newAdvice) {
-      if (!newAdvice.equals(advice)) {
-        advice = newAdvice;
+    public void raise(String newAdvice) {
+      if (!newAdvice.equals(advice.getAndSet(newAdvice))) {
         LOG.warn("danger {}: {}. {}", id, title, newAdvice);
       }
     }
 
     /** Clears it, and logs that if it was raised. */
-    public synchronized void clear() {
-      if (advice != null) {
-        advice = null;
+    public void clear() {
+      if (advice.getAndSet(null) != null) {
         LOG.info("danger {} is over", id);
       }
     }
   }
 
-  private final List<Danger> declared = new CopyOnWriteArrayList<>();
+  private final Map<String, Danger> declared = new ConcurrentSkipListMap<>();
 
   /**
    * Adds a danger, which is clear.
@@ -69,15 +69,14 @@ public final class Dangers {
    * @param id the label in the metric, such as {@code plain-listener}; it never changes
    * @param title a sentence without its period
    */
-  public synchronized Danger declare(String id, String title) {
-    Check.that(declared.stream().noneMatch(it -> it.id.equals(id)), "a danger is declared twice");
+  public Danger declare(String id, String title) {
     Danger danger = new Danger(id, title);
-    declared.add(danger);
+    Check.that(declared.putIfAbsent(id, danger) == null, "a danger is declared twice");
     return danger;
   }
 
   /** Returns all that are declared, raised or not. */
   public List<Danger> all() {
-    return List.copyOf(declared);
+    return List.copyOf(declared.values());
   }
 }

@@ -4,9 +4,13 @@ import io.mooring.base.BoundedCache;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
-import java.util.ArrayList;
-import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the heap that the requests of all {@link WebApi APIs} hold, on all loops of a member
@@ -24,7 +28,7 @@ import java.util.List;
  */
 public final class MemoryBudget {
 
-  /** A request holds this much without being counted, which keeps heartbeats off the lock. */
+  /** A request holds this much without being counted, which keeps heartbeats off the counters. */
   static final int FREE_BYTES = 4 << 10;
 
   /** A request that holds no more than this is small. */
@@ -33,37 +37,52 @@ public final class MemoryBudget {
   /** The header of a part's array, its place in a list, and its entry in {@link #sharedParts}. */
   private static final int PART_OVERHEAD_BYTES = 64;
 
-  private enum Pool {
-    SMALL,
-    LARGE
-  }
+  /** The bytes that requests hold of one kind. */
+  private static final class Pool {
+    final long maxBytes;
+    final AtomicLong usedBytes = new AtomicLong();
 
-  /** A part of a reply that at least one request holds. */
-  private static final class SharedPart {
-    final Pool pool;
-    int holders;
+    Pool(long maxBytes) {
+      this.maxBytes = maxBytes;
+    }
 
-    SharedPart(Pool pool) {
-      this.pool = pool;
+    /** Adds bytes, if no more than so many are in use before. */
+    boolean tryAdd(long bytes, long maxBytesBefore) {
+      long before;
+      do {
+        before = usedBytes.get();
+        if (before > maxBytesBefore) {
+          return false;
+        }
+      } while (!usedBytes.compareAndSet(before, before + bytes));
+      return true;
+    }
+
+    void release(long bytes) {
+      if (bytes > 0) {
+        long left = usedBytes.addAndGet(-bytes);
+        Check.that(left >= 0, "memory budget released twice", left);
+      }
     }
   }
 
-  private final long maxBytes;
-  private final long maxSmallBytes;
-  private final long maxLargeBytes;
-  private final BoundedCache cache;
+  /** A part of a reply that at least one request holds, and the pool in which it counts. */
+  private record SharedPart(Pool pool, int holders) {}
 
-  // Guarded by this.
-  private final IdentityHashMap<byte[], SharedPart> sharedParts = new IdentityHashMap<>();
-  private long smallBytes;
-  private long largeBytes;
-  private long refusals;
+  private final long maxBytes;
+  private final Pool small;
+  private final Pool large;
+  private final BoundedCache cache;
+  private final AtomicLong refusals = new AtomicLong();
+
+  @SuppressWarnings("ArrayAsKeyOfSetOrMap") // the same array is meant, and not an equal one
+  private final Map<byte[], SharedPart> sharedParts = new ConcurrentHashMap<>();
 
   /** Creates a budget of {@code maxBytes} for all pools together. */
   public MemoryBudget(long maxBytes) {
     this.maxBytes = maxBytes;
-    this.maxSmallBytes = maxBytes / 8;
-    this.maxLargeBytes = maxBytes / 8 * 3;
+    this.small = new Pool(maxBytes / 8);
+    this.large = new Pool(maxBytes / 8 * 3);
     this.cache = new BoundedCache(maxBytes / 2);
   }
 
@@ -78,13 +97,13 @@ public final class MemoryBudget {
   }
 
   /** Returns the bytes that requests hold, without the cache. */
-  public synchronized long requestBytes() {
-    return smallBytes + largeBytes;
+  public long requestBytes() {
+    return small.usedBytes.get() + large.usedBytes.get();
   }
 
   /** Returns how often a request did not fit. */
-  public synchronized long refusals() {
-    return refusals;
+  public long refusals() {
+    return refusals.get();
   }
 
   /** Opens the account of a request. */
@@ -92,128 +111,127 @@ public final class MemoryBudget {
     return new Account();
   }
 
-  private void add(Pool pool, long bytes) {
-    if (pool == Pool.SMALL) {
-      smallBytes += bytes;
-    } else {
-      largeBytes += bytes;
-    }
-    Check.that(smallBytes >= 0 && largeBytes >= 0, "memory budget released twice");
+  private static long sizeOf(byte[] part) {
+    return (long) part.length + PART_OVERHEAD_BYTES;
   }
 
-  /** What one request holds. Any thread, since a body may be parsed off its loop. */
+  private void hold(byte[] part, Pool pool) {
+    sharedParts.compute(
+        part,
+        (same, shared) -> {
+          if (shared != null) {
+            return new SharedPart(shared.pool, shared.holders + 1);
+          }
+          pool.usedBytes.addAndGet(sizeOf(part));
+          return new SharedPart(pool, 1);
+        });
+  }
+
+  private void release(byte[] part) {
+    sharedParts.computeIfPresent(
+        part,
+        (same, shared) -> {
+          if (shared.holders > 1) {
+            return new SharedPart(shared.pool, shared.holders - 1);
+          }
+          shared.pool.release(sizeOf(part));
+          return null;
+        });
+  }
+
+  /**
+   * What one request holds. Any thread: a reader thread may still be at work for a request that its
+   * loop closes. So whatever adds to the account looks afterwards whether it must undo that.
+   */
   final class Account {
 
-    // Guarded by the account. Its lock is taken before that of the budget.
-    private final List<List<byte[]>> bodies = new ArrayList<>(0);
-    private long freeBytes;
-    private long ownSmallBytes;
-    private long ownLargeBytes;
+    private final AtomicLong freeBytes = new AtomicLong();
+    private final AtomicLong ownSmallBytes = new AtomicLong();
+    private final AtomicLong ownLargeBytes = new AtomicLong();
+    private final Queue<List<byte[]>> bodies = new ConcurrentLinkedQueue<>();
 
-    /** What it has added to the large pool, with the parts that it was the first to hold. */
-    private long addedLargeBytes;
+    // What it has added to each pool, with the parts that it was the first to hold.
+    private final AtomicLong addedSmallBytes = new AtomicLong();
+    private final AtomicLong addedLargeBytes = new AtomicLong();
 
-    private boolean closed;
+    private volatile boolean closed;
 
     /** Returns whether a request could hold so much more, if it were the only one. */
-    synchronized boolean couldHold(long bytes) {
-      return ownSmallBytes + ownLargeBytes + bytes <= maxBytes;
+    boolean couldHold(long bytes) {
+      return ownSmallBytes.get() + ownLargeBytes.get() + bytes <= maxBytes;
     }
 
     /** Counts bytes until the account is closed; false if they do not fit. */
-    synchronized boolean tryReserve(long bytes) {
-      if (freeBytes + bytes <= FREE_BYTES) {
-        freeBytes += bytes;
+    boolean tryReserve(long bytes) {
+      if (freeBytes.get() + bytes <= FREE_BYTES) {
+        freeBytes.addAndGet(bytes);
         return true;
       }
-      synchronized (MemoryBudget.this) {
-        if (closed || !fits(bytes)) {
-          return false;
-        }
-        take(poolFor(bytes), bytes);
-        return true;
+      Pool pool = take(bytes);
+      if (pool == null) {
+        return false;
       }
+      (pool.equals(small) ? ownSmallBytes : ownLargeBytes).addAndGet(bytes);
+      return isStillOpen();
     }
 
     /** Like {@link #tryReserve}, for what only makes a request faster: it needs an idle budget. */
-    synchronized boolean tryReserveSpare(long bytes) {
-      synchronized (MemoryBudget.this) {
-        if (closed || largeBytes + bytes > maxLargeBytes / 2) {
-          return false;
-        }
-        take(Pool.LARGE, bytes);
-        return true;
+    boolean tryReserveSpare(long bytes) {
+      if (!large.tryAdd(bytes, large.maxBytes / 2 - bytes)) {
+        return false;
       }
+      ownLargeBytes.addAndGet(bytes);
+      return isStillOpen();
     }
 
     /** Counts the parts of a reply until the account is closed; false if they do not fit. */
-    synchronized boolean tryRetain(List<byte[]> body) {
-      synchronized (MemoryBudget.this) {
-        long newBytes = 0;
-        for (byte[] part : body) {
-          newBytes += sharedParts.containsKey(part) ? 0 : part.length + PART_OVERHEAD_BYTES;
-        }
-        if (closed || (newBytes > 0 && !fits(newBytes))) {
-          return false;
-        }
-        Pool pool = poolFor(newBytes);
-        for (byte[] part : body) {
-          SharedPart shared = sharedParts.computeIfAbsent(part, any -> new SharedPart(pool));
-          if (shared.holders++ == 0) {
-            add(pool, part.length + PART_OVERHEAD_BYTES);
-          }
-        }
-        addedLargeBytes += pool == Pool.LARGE ? newBytes : 0;
-        bodies.add(body);
-        return true;
+    boolean tryRetain(List<byte[]> body) {
+      long newBytes = 0;
+      for (byte[] part : body) {
+        newBytes += sharedParts.containsKey(part) ? 0 : sizeOf(part);
       }
+      Pool pool = newBytes == 0 ? large : take(newBytes);
+      if (pool == null) {
+        return false;
+      }
+      body.forEach(part -> hold(part, pool));
+      pool.release(newBytes); // each part counts by itself now
+      bodies.add(body);
+      return isStillOpen();
     }
 
-    private Pool poolFor(long bytes) {
-      boolean small = ownSmallBytes + addedLargeBytes + bytes <= SMALL_BYTES;
-      return small && smallBytes + bytes <= maxSmallBytes ? Pool.SMALL : Pool.LARGE;
+    /** Adds bytes to the pool in which they fit, and returns that; null if there is none. */
+    private @Nullable Pool take(long bytes) {
+      boolean isSmall = addedSmallBytes.get() + addedLargeBytes.get() + bytes <= SMALL_BYTES;
+      if (isSmall && small.tryAdd(bytes, small.maxBytes - bytes)) {
+        addedSmallBytes.addAndGet(bytes);
+        return small;
+      }
+      // It counts as alone while all others together hold little.
+      long usedIfAlone = addedLargeBytes.get() + large.maxBytes / 8;
+      if (large.tryAdd(bytes, Math.max(large.maxBytes - bytes, usedIfAlone))) {
+        addedLargeBytes.addAndGet(bytes);
+        return large;
+      }
+      refusals.incrementAndGet();
+      return null;
     }
 
-    private boolean fits(long bytes) {
-      boolean alone = largeBytes - addedLargeBytes <= maxLargeBytes / 8;
-      if (poolFor(bytes) == Pool.SMALL || largeBytes + bytes <= maxLargeBytes || alone) {
-        return true;
+    private boolean isStillOpen() {
+      if (closed) {
+        close();
+        return false;
       }
-      refusals++;
-      return false;
+      return true;
     }
 
-    private void take(Pool pool, long bytes) {
-      add(pool, bytes);
-      if (pool == Pool.SMALL) {
-        ownSmallBytes += bytes;
-      } else {
-        ownLargeBytes += bytes;
-        addedLargeBytes += bytes;
-      }
-    }
-
-    /** Returns all that it holds. Further calls have no effect. */
-    synchronized void close() {
-      boolean holdsNothing = ownSmallBytes + ownLargeBytes == 0 && bodies.isEmpty();
-      if (closed || holdsNothing) {
-        closed = true;
-        return;
-      }
+    /** Returns all that it holds. It may be called again. */
+    void close() {
       closed = true;
-      synchronized (MemoryBudget.this) {
-        add(Pool.SMALL, -ownSmallBytes);
-        add(Pool.LARGE, -ownLargeBytes);
-        bodies.forEach(body -> body.forEach(this::release));
-      }
-      bodies.clear();
-    }
-
-    private void release(byte[] part) {
-      SharedPart shared = Check.present(sharedParts.get(part), "a part that is not held");
-      if (--shared.holders == 0) {
-        sharedParts.remove(part);
-        add(shared.pool, -(part.length + PART_OVERHEAD_BYTES));
+      small.release(ownSmallBytes.getAndSet(0));
+      large.release(ownLargeBytes.getAndSet(0));
+      for (List<byte[]> body; (body = bodies.poll()) != null; ) {
+        body.forEach(MemoryBudget.this::release);
       }
     }
   }

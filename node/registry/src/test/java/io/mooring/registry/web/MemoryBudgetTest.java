@@ -7,6 +7,7 @@ import io.mooring.api.testing.Covers;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +59,20 @@ class MemoryBudgetTest {
   }
 
   @Test
+  void aRequestThatIsClosedWhileAnotherThreadAddsToItLeavesNothing() {
+    List<byte[]> shared = List.of(new byte[KIB], new byte[KIB]);
+    for (int i = 0; i < 200; i++) {
+      MemoryBudget.Account account = budget.open();
+      CompletableFuture<Boolean> reader =
+          CompletableFuture.supplyAsync(() -> account.tryRetain(shared) && account.tryReserve(MIB));
+      account.tryRetain(shared);
+      account.close();
+      reader.join();
+    }
+    assertThat(budget.requestBytes()).isZero();
+  }
+
+  @Test
   void anEncodingCountsWhileItGrows() {
     byte[] content = new byte[MIB + 7];
     new Random(1).nextBytes(content);
@@ -74,11 +89,12 @@ class MemoryBudgetTest {
   void theCacheEvictsTheLeastRecentlyUsedByBytes() {
     Stream.of("a", "b", "c").forEach(key -> budget.cache().put(key, key, 2 * MIB));
     assertThat(budget.cache().get("a")).isEqualTo("a");
-    budget.cache().put("d", "d", 3 * MIB);
+    budget.cache().put("d", "d", 5 * MIB / 2);
+    assertThat(budget.cache().get("c")).isEqualTo("c");
     budget.cache().put("c", "larger than the cache", 9 * MIB);
     assertThat(Stream.of("a", "b", "c", "d").filter(key -> budget.cache().get(key) != null))
         .containsExactly("a", "d");
-    assertThat(budget.cache().bytes()).isBetween(5L * MIB, 5L * MIB + KIB);
+    assertThat(budget.cache().bytes()).isBetween(9L * MIB / 2, 9L * MIB / 2 + KIB);
   }
 
   @Test
