@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
+import io.mooring.net.grpc.ClientAddress;
 import io.mooring.net.grpc.StatusMapper;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
@@ -150,7 +151,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     @Override
     public String clientAddress() {
-      return Origin.addressOf(request.remoteAddress());
+      return ClientAddress.of(request.remoteAddress());
     }
 
     @Override

@@ -11,9 +11,9 @@ import io.mooring.net.grpc.Call;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.CallTransport;
+import io.mooring.net.grpc.ClientAddress;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.service.call.Credentials;
-import io.mooring.service.call.Origin;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -112,7 +112,7 @@ final class JsonTransport implements CallTransport {
 
   @Override
   public String clientAddress() {
-    return Origin.addressOf(client);
+    return ClientAddress.of(client);
   }
 
   /** Starts the call. */

@@ -1,8 +1,5 @@
 package io.mooring.service.call;
 
-import io.netty.util.NetUtil;
-import io.vertx.core.net.SocketAddress;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The client's call that has caused a request. It stays the same when the member makes further
@@ -37,11 +34,4 @@ public interface Origin {
 
   /** Returns what the client has proved its user with. */
   Credentials credentials();
-
-  /** Returns the {@link #clientAddress} of the other end of an HTTP connection. */
-  static String addressOf(@Nullable SocketAddress client) {
-    String address = client == null ? null : client.hostAddress();
-    byte[] bytes = address == null ? null : NetUtil.createByteArrayFromIpAddressString(address);
-    return bytes == null ? "" : NetUtil.bytesToIpAddress(bytes);
-  }
 }
