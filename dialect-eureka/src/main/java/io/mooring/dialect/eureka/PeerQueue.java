@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   an instance                       is sent as
  *   arrives or changes                Register
- *   leaves                            Cancel; also after an expiry, which the server would otherwise
- *                                     count as a loss towards its self-preservation
+ *   leaves                            Cancel; also after an expiry, which the server would
+ *                                     otherwise count towards its self-preservation
  *   loses or changes its override     DeleteStatusOverride, and then Register
  *   is reached by a round             Heartbeat, and then Register if the server does not know it
  *   is reached by a repairing round   DeleteStatusOverride, and then Register
