@@ -70,24 +70,25 @@ final class SaveCommand implements Command {
     try (RemoteCluster member = connection.openAt(invocation, source.endpoint())) {
       BackupSave.run(file, member, invocation.out(), invocation.err(), SILENCE);
     }
-    if (!source.upToDate()) {
+    // A balancer may have led the download to another member than the one that was chosen.
+    boolean lagging = intoDirectory && verify(file).revision() < source.revision();
+    if (!source.upToDate() || lagging) {
       invocation
           .err()
           .printf(
               "mooring: the backup may be old: no leader has confirmed that %s is up to date%s%n",
               source.endpoint(), keep > 0 ? ". So all older backups stay" : "");
     } else if (keep > 0) {
-      verify(file);
       prune(directory, file, source.revision(), keep, invocation);
     }
     return 0;
   }
 
   /** Reads the file back. One that is damaged must not count among the backups later. */
-  private static void verify(Path file) {
+  private static BackupStatus verify(Path file) {
     try {
       BackupFile.checkHash(file, BackupFile.digest(file));
-      BackupStatus.read(file);
+      return BackupStatus.read(file);
     } catch (IOException e) {
       Path aside = file.resolveSibling(file.getFileName() + ".damaged");
       Path named = file.toFile().renameTo(aside.toFile()) ? aside : file;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.cli.Terminal;
 import io.mooring.testing.TestCluster;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.NetClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,6 +96,53 @@ class SaveCommandTest {
     assertThat(lastBackupMetric()).isGreaterThanOrEqualTo(began);
     assertThatThrownBy(() -> terminal.run("snapshot save --keep 2", backups + "/absent"))
         .hasMessageContaining("needs a directory");
+  }
+
+  @Test
+  @Tag("long")
+  void aBackupThatABalancerFetchesFromALaggingMemberDisplacesNone(@TempDir Path elsewhere)
+      throws IOException {
+    cluster.start("a");
+    cluster.put("a", "k");
+    save(1, 1);
+    Vertx vertx = Vertx.vertx();
+    try (TestCluster lagging = new TestCluster(elsewhere)) {
+      lagging.start("a");
+      int port = balancer(vertx, cluster.clientPort("a"), lagging.clientPort("a"));
+      terminal.environment(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + port));
+      terminal.at(Instant.parse("2030-01-01T02:00:00Z"));
+
+      terminal.output("snapshot save --keep 1", backups.toString());
+
+      assertThat(terminal.err()).contains("may be old");
+      assertThat(names()).hasSize(2);
+    } finally {
+      vertx.close().await();
+    }
+  }
+
+  /**
+   * Starts a balancer that leads its first connection to one port, and all later ones to another.
+   */
+  private static int balancer(Vertx vertx, int firstPort, int laterPort) {
+    AtomicInteger nextPort = new AtomicInteger(firstPort);
+    NetClient toMembers = vertx.createNetClient();
+    return vertx
+        .createNetServer()
+        .connectHandler(
+            client -> {
+              client.pause();
+              toMembers
+                  .connect(nextPort.getAndSet(laterPort), "127.0.0.1")
+                  .onSuccess(
+                      member -> {
+                        client.pipeTo(member);
+                        member.pipeTo(client);
+                      });
+            })
+        .listen(0, "127.0.0.1")
+        .await()
+        .actualPort();
   }
 
   @Test
