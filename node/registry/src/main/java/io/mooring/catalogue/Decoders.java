@@ -1,7 +1,7 @@
 package io.mooring.catalogue;
 
-import static io.mooring.catalogue.Fields.atLeast;
-import static io.mooring.catalogue.Fields.required;
+import static io.mooring.catalogue.FrameworkFields.atLeast;
+import static io.mooring.catalogue.FrameworkFields.required;
 import static io.mooring.catalogue.Instance.DEFAULT_WEIGHT;
 import static io.mooring.client.internal.JsonFields.field;
 import static io.mooring.client.internal.JsonFields.strings;
@@ -141,7 +141,7 @@ final class Decoders {
     }
     return new Registration(
         Layout.SKYDNS,
-        List.of(Fields.hostAndPort(json).address()),
+        List.of(FrameworkFields.hostAndPort(json).address()),
         "",
         metadata,
         atLeast(1, field(json, "weight"), DEFAULT_WEIGHT),

@@ -1,6 +1,6 @@
 package io.mooring.catalogue;
 
-import static io.mooring.catalogue.Fields.atLeast;
+import static io.mooring.catalogue.FrameworkFields.atLeast;
 import static io.mooring.client.internal.JsonFields.field;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -53,7 +53,7 @@ final class DubboDecoder {
         Stream.of("enabled", "enable", "healthy")
             .anyMatch(name -> Boolean.FALSE.equals(field(json, name)));
     int weight = atLeast(1, field(json, "weight"), weight(metadata));
-    return registration(urls(Fields.hostAndPort(json), metadata), metadata, weight, off);
+    return registration(urls(FrameworkFields.hostAndPort(json), metadata), metadata, weight, off);
   }
 
   /** Consumers call the port of their protocol. That of the application itself comes first. */

@@ -114,9 +114,9 @@ public record HealthCheck(
       return new HealthCheck(
           JsonFields.text(json, json.containsKey("id") ? "id" : "url"),
           json.containsKey("url") ? Probe.parse(json) : null,
-          Fields.number(json, "ttlSeconds", 0),
+          FrameworkFields.number(json, "ttlSeconds", 0),
           lease.isEmpty() ? 0 : Long.parseUnsignedLong(lease, 16),
-          Fields.number(json, "removeAfterMs", 0),
+          FrameworkFields.number(json, "removeAfterMs", 0),
           state == null ? State.PENDING : state,
           stored.reason());
     } catch (IllegalArgumentException malformed) {

@@ -131,10 +131,10 @@ public record Probe(
             JsonFields.text(json, "serverName"));
     return new Probe(
         JsonFields.text(json, "url"),
-        Fields.number(json, "intervalMs", DEFAULT_INTERVAL_MS),
-        Fields.number(json, "timeoutMs", DEFAULT_TIMEOUT_MS),
-        Fields.atLeast(Integer.MIN_VALUE, json.getValue("passes"), 1),
-        Fields.atLeast(Integer.MIN_VALUE, json.getValue("failures"), 1),
+        FrameworkFields.number(json, "intervalMs", DEFAULT_INTERVAL_MS),
+        FrameworkFields.number(json, "timeoutMs", DEFAULT_TIMEOUT_MS),
+        FrameworkFields.atLeast(Integer.MIN_VALUE, json.getValue("passes"), 1),
+        FrameworkFields.atLeast(Integer.MIN_VALUE, json.getValue("failures"), 1),
         options.equals(Options.DEFAULT) ? Options.DEFAULT : options);
   }
 

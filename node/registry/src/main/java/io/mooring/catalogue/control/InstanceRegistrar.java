@@ -52,7 +52,7 @@ public final class InstanceRegistrar {
   private static final String SUBJECT = "the instance";
 
   /** An instance may grow by so much unasked: a full catalogue must not refuse its new status. */
-  private static final int FREE_GROWTH_BYTES = 1_024;
+  private static final int FREE_GROWTH_BYTES = 2_048;
 
   private static final WireError TOO_LARGE =
       new TransportError(

@@ -7,9 +7,9 @@ import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 
 /** Reads addresses and numbers in a framework's JSON. A field of another type counts as absent. */
-final class Fields {
+final class FrameworkFields {
 
-  private Fields() {}
+  private FrameworkFields() {}
 
   static String required(JsonObject json, String name) throws MalformedException {
     String text = text(json, name);
