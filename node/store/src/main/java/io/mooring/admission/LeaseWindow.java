@@ -5,10 +5,11 @@ import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -29,7 +30,7 @@ final class LeaseWindow {
     final long bytes;
     final long windowBytes;
     final Promise<Void> entered;
-    boolean ended;
+    volatile boolean ended;
 
     Place(long bytes, long windowBytes, Promise<Void> entered) {
       this.bytes = bytes;
@@ -38,9 +39,14 @@ final class LeaseWindow {
     }
   }
 
-  // Guarded by this. Each place that waits is an open call, and those are bounded.
+  /** Each place that waits is an open call, and those are bounded. */
+  private final Queue<Place> waiting = new ConcurrentLinkedQueue<>();
+
+  /** The thread that raises it from 0 slides the window, also for those that raise it meanwhile. */
+  private final AtomicInteger slidesDue = new AtomicInteger();
+
+  // Confined to the thread that slides.
   private final Deque<Place> inside = new ArrayDeque<>();
-  private final Deque<Place> waiting = new ArrayDeque<>();
   private long insideBytes;
 
   /**
@@ -51,7 +57,8 @@ final class LeaseWindow {
   <T> Future<T> run(Loop loop, long bytes, long windowBytes, Supplier<Future<T>> write) {
     long arrivedNs = loop.nowNs();
     Place place = new Place(bytes, windowBytes, loop.promise());
-    slide(() -> waiting.add(place));
+    waiting.add(place);
+    slide();
     return place
         .entered
         .future()
@@ -60,25 +67,30 @@ final class LeaseWindow {
                 loop.nowNs() - arrivedNs > MAX_WAIT_NS
                     ? Future.<T>failedFuture(EtcdError.TOO_MANY_REQUESTS.exception())
                     : write.get())
-        // In a new turn, so that a long line of refusals does not grow the stack.
-        .andThen(done -> loop.execute(() -> slide(() -> place.ended = true)));
+        // In a new turn, so that a long line of refusals does not hold the loop.
+        .andThen(done -> loop.execute(() -> leave(place)));
   }
 
-  private void slide(Runnable change) {
-    List<Place> entering = new ArrayList<>();
-    synchronized (this) {
-      change.run();
+  private void leave(Place place) {
+    place.ended = true;
+    slide();
+  }
+
+  private void slide() {
+    if (slidesDue.getAndIncrement() > 0) {
+      return;
+    }
+    do {
       while (!inside.isEmpty() && inside.getFirst().ended) {
         insideBytes -= inside.removeFirst().bytes;
       }
-      while (!waiting.isEmpty() && fits(waiting.getFirst())) {
-        Place next = waiting.removeFirst();
+      while (!waiting.isEmpty() && fits(waiting.element())) {
+        Place next = waiting.remove();
         inside.add(next);
         insideBytes += next.bytes;
-        entering.add(next);
+        next.entered.complete();
       }
-    }
-    entering.forEach(place -> place.entered.complete());
+    } while (slidesDue.decrementAndGet() > 0);
   }
 
   private boolean fits(Place place) {
