@@ -118,10 +118,24 @@ class DrainIT {
   }
 
   @Test
-  void anUndrainThatMeetsAFullDiskIsAppliedAfterARestart() {
+  void anUndrainIsAppliedOnAFullDisk() {
     get(client.put(servingKey("a"), PLAIN));
     get(client.put(controlKey("a"), DRAIN));
     eventually("the drain").until(() -> serving().isEmpty());
+    cluster.member(0).fillDisk();
+    try {
+      get(client.delete(controlKey("a")));
+      awaitStored(client, instance().build());
+    } finally {
+      cluster.member(0).restoreDisk();
+    }
+  }
+
+  @Test
+  void theEndOfAWeightThatMeetsAFullDiskIsAppliedAfterARestart() {
+    get(client.put(servingKey("a"), PLAIN));
+    get(client.put(controlKey("a"), "{\"weight\":5}"));
+    awaitStored(client, instance().weight(5).build());
     cluster.member(0).fillDisk();
     try {
       get(client.delete(controlKey("a")));

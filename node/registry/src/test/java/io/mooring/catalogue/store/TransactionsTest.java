@@ -1,0 +1,127 @@
+package io.mooring.catalogue.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.Outcome;
+import io.mooring.net.http.MemberFixture;
+import io.mooring.read.HeaderWriter;
+import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.CallContext;
+import io.mooring.service.local.LocalClient;
+import io.mooring.simulated.OpenAccess;
+import io.mooring.simulated.SimScheduler;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** On a real state machine, which applies each request at once. */
+class TransactionsTest {
+
+  private static MemberFixture member;
+  private static Transactions transactions;
+  private static Requester root;
+
+  @BeforeAll
+  static void open(@TempDir Path directory) throws Exception {
+    member = new MemberFixture(directory);
+    Loop loop = new SimScheduler(1).loop("client");
+    LocalClient.Methods methods =
+        new LocalClient.Methods(null, TransactionsTest::apply, null, null);
+    transactions =
+        new Transactions(
+            new LocalClient(
+                member.consensus, OpenAccess.over(member.consensus, loop), methods, null));
+    root = Requester.member(loop, member.consensus);
+  }
+
+  @AfterAll
+  static void close() throws Exception {
+    member.close();
+  }
+
+  private static Future<ReplyBuffer> apply(CallContext context, TxnRequest txn) {
+    Outcome outcome = member.consensus.applyNow(Command.newBuilder().setTxn(txn).build());
+    HeaderWriter headers = new HeaderWriter(1, 1, () -> 1);
+    return Future.succeededFuture(
+        ReplyBuffer.toWrite(headers.encode(outcome.response(), outcome.revision()), member.budget));
+  }
+
+  private static Transactions.Result commit(Transaction transaction) {
+    return transactions.commit(root, transaction).result();
+  }
+
+  private static ReadResult read(Read... reads) {
+    return transactions.read(root, Consistency.LOCAL, reads).result();
+  }
+
+  /** Appends to a value, while another writer does so between the first reads and their writes. */
+  private static Future<Integer> append(String key, int interferences) {
+    Read value = Read.key(key);
+    AtomicInteger attempts = new AtomicInteger();
+    return transactions.update(
+        root,
+        "the text",
+        List.of(value),
+        found -> {
+          StoredKey stored = found.one(value);
+          if (attempts.incrementAndGet() <= interferences) {
+            commit(new Transaction().put(key, stored.text() + "o"));
+          }
+          Transaction write = new Transaction().ifUnchanged(stored).put(key, stored.text() + "!");
+          return Decision.commit(write, attempts.get());
+        });
+  }
+
+  @Test
+  void anUpdateBeginsAgainAndLosesNoOtherWrite() {
+    assertThat(append("twice", 2).result()).isEqualTo(3);
+    Read value = Read.key("twice");
+    assertThat(read(value).one(value).text()).isEqualTo("oo!");
+  }
+
+  @Test
+  void anUpdateGivesUpWithoutAWrite() {
+    assertThat(append("always", Integer.MAX_VALUE).cause())
+        .hasMessageContaining("others keep changing the text");
+    Read value = Read.key("always");
+    assertThat(read(value).one(value).text()).isEqualTo("o".repeat(Transactions.MAX_ATTEMPTS));
+  }
+
+  @Test
+  void readsAreFoundByTheirNamesAndContinueAfterAPage() {
+    commit(new Transaction().put("p/a", "1").put("p/b", "2").put("p/c", "3").put("p0", "4"));
+    Read page = Read.prefix("p/").limit(2);
+    Read absent = Read.key("p/");
+    ReadResult found = read(absent, page);
+
+    assertThat(found.one(absent).exists()).isFalse();
+    assertThat(found.all(page)).map(StoredKey::key).containsExactly("p/a", "p/b");
+    assertThat(found.hasMore(page)).isTrue();
+    assertThat(found.count(page)).isEqualTo(3);
+    Read rest = Read.of(Keys.prefix("p/").after(found.all(page).get(1)));
+    assertThat(read(rest).all(rest)).map(StoredKey::text).containsExactly("3");
+  }
+
+  @Test
+  void theAlternativeRunsUnderItsOwnConditions() {
+    long revision = commit(new Transaction().put("n/a", "1")).revision();
+    for (long expected : new long[] {revision + 1, revision}) {
+      Transactions.Result result =
+          commit(
+              new Transaction()
+                  .ifAbsent(Keys.prefix("n/"))
+                  .otherwise(new Transaction().ifModRevision("n/a", expected).delete("n/a")));
+      assertThat(result.succeeded()).isFalse();
+      assertThat(result.nestedSucceeded()).isEqualTo(expected == revision);
+    }
+    assertThat(commit(new Transaction().ifAbsent(Keys.prefix("n/"))).succeeded()).isTrue();
+  }
+}
