@@ -127,7 +127,8 @@ final class RegistryParts {
         !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
     if (isRegistry && config.compaction().mode() == NodeConfig.CompactionMode.OFF) {
       danger.raise(
-          "Every registration and change of status stays on the disk until that is full. Start the members with --preset registry, or set --auto-compaction-retention.");
+          "Every registration and change of status stays on the disk until that is full. Start"
+              + " the members with --preset registry, or set --auto-compaction-retention.");
     }
   }
 
@@ -138,7 +139,8 @@ final class RegistryParts {
         () -> {
           if (catalogue.view().shares().isOnReserve()) {
             danger.raise(
-                "A namespace that grows beyond its share gets no further instances. Deregister instances, or raise --catalogue-max-bytes or the heap.");
+                "A namespace that grows beyond its share gets no further instances. Deregister"
+                    + " instances, or raise --catalogue-max-bytes or the heap.");
           } else {
             danger.clear();
           }

@@ -9,6 +9,14 @@ final class Preset {
 
   private static final String REGISTRY = "registry";
 
+  /** The instances and the TTL checks of each service, in every namespace. */
+  private static final List<String> GUARDED_PREFIXES =
+      List.of(
+          "/services/*=50",
+          "/mooring/registry/alive/*=50",
+          "/namespaces/*/services/*=50",
+          "/namespaces/*/mooring/registry/alive/*=50");
+
   private Preset() {}
 
   /**
@@ -31,7 +39,7 @@ final class Preset {
     if (settings.get("auto-compaction-mode").text().equalsIgnoreCase("periodic")) {
       values.put("auto-compaction-retention", "72h");
     }
-    values.put("lease-expiry-guard-prefixes", "/services/*=50,/mooring/registry/alive/*=50");
+    values.put("lease-expiry-guard-prefixes", String.join(",", GUARDED_PREFIXES));
     values.put("orphaned-control-retention", "7d");
     return values;
   }

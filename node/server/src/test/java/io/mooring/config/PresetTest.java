@@ -5,8 +5,10 @@ import static io.mooring.config.ConfigTestKit.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.mooring.config.NodeConfig.Compaction;
 import io.mooring.config.NodeConfig.CompactionMode;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -29,7 +31,14 @@ class PresetTest {
     assertThat(config.compaction())
         .isEqualTo(new Compaction(CompactionMode.PERIODIC, TimeUnit.HOURS.toNanos(72)));
     assertThat(config.catalogue().orphanRetentionNs()).isEqualTo(TimeUnit.DAYS.toNanos(7));
-    assertThat(config.limits().guardedPrefixes()).isNotEmpty();
+    for (String root : List.of("", "/namespaces/test")) {
+      for (String service : List.of("/services/pay/", "/mooring/registry/alive/pay/")) {
+        ByteString key = ByteString.copyFromUtf8(root + service + "a/ttl");
+        assertThat(config.limits().guardedPrefixes())
+            .map(prefix -> prefix.groupOf(key))
+            .contains(ByteString.copyFromUtf8(root + service));
+      }
+    }
     assertThat(config.warnings()).isEmpty();
     assertThat(settings(Map.of(), REGISTRY).get("auto-compaction-retention").origin())
         .isEqualTo("preset registry");
