@@ -2,6 +2,7 @@ package io.mooring.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.Sources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +15,7 @@ class ReadyConfigurationsTest {
 
   @Test
   void everyReadyConfigurationIsAccepted() throws IOException {
-    Path conf = Path.of("").toAbsolutePath().resolveSibling("conf");
+    Path conf = Sources.root().resolve("conf");
     try (Stream<Path> found = Files.list(conf)) {
       List<Path> files = found.filter(file -> file.toString().endsWith(".yml")).toList();
       assertThat(files).hasSizeGreaterThanOrEqualTo(3);
