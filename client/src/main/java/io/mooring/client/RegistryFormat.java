@@ -1,5 +1,6 @@
 package io.mooring.client;
 
+import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceRecord;
 import io.mooring.client.internal.NamespaceKeys;
@@ -50,7 +51,7 @@ final class RegistryFormat {
         .setVersion(instance.version())
         .setSince(since)
         .setChecks(checks)
-        .setStatus(instance.status());
+        .setStatus(InstanceRecord.Status.valueOf(instance.status().name()));
   }
 
   /** Returns the record in a key, for its fields alone; an empty one if the value is malformed. */
@@ -117,7 +118,7 @@ final class RegistryFormat {
         .findFirst()
         .ifPresent(
             check -> builder.healthCheck(check.url(), Duration.ofMillis(check.intervalMs())));
-    return builder.status(record.status()).build();
+    return builder.status(Status.valueOf(record.status().name())).build();
   }
 
   /** An endpoint that cannot be called, such as a Unix socket, does not hide the others. */

@@ -2,7 +2,6 @@ package io.mooring.client.internal;
 
 import static io.mooring.client.internal.JsonFields.field;
 
-import io.mooring.client.ServiceInstance.Status;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -48,6 +47,14 @@ public final class InstanceRecord {
   private static final String BY_CHECKS = "byChecks";
   private static final String OVERRIDDEN = "overridden";
   private static final String WEIGHT = "weight";
+
+  /** The words of the field {@code status}. The client's API and the catalogue have the same. */
+  public enum Status {
+    UP,
+    STARTING,
+    DOWN,
+    DRAINED
+  }
 
   /**
    * One health check with its result.

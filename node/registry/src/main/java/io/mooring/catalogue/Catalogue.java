@@ -2,8 +2,6 @@ package io.mooring.catalogue;
 
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.storage.EngineException;
-import io.mooring.api.storage.Snapshot;
-import io.mooring.api.storage.Version;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
@@ -29,7 +27,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -124,7 +121,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     this.maxQueuedBytes = Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4);
     this.store = store;
     this.unixMs = unixMs;
-    this.index = new CatalogueIndex(sources, maxBytes, unixMs, this::newestVersion);
+    this.index =
+        new CatalogueIndex(
+            sources, maxBytes, unixMs, key -> Reload.newestVersion(store.get(), key));
     this.thread =
         new ScheduledThreadPoolExecutor(
             1,
@@ -356,12 +355,6 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     long startNs = System.nanoTime();
     work.accept(new Reload(index, store, thread::isShutdown, revision, maxBytes / SORTING_PART));
     reloadNs = System.nanoTime() - startNs;
-  }
-
-  private @Nullable Version newestVersion(byte[] key) {
-    try (Snapshot snapshot = store.get().engine().snapshot()) {
-      return snapshot.get(key, Long.MAX_VALUE, true);
-    }
   }
 
   private void apply(ChangeEvent event) {

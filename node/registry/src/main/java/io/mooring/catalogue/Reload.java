@@ -236,6 +236,13 @@ final class Reload {
     }
   }
 
+  /** Reads one key with its payload; null if it is absent. */
+  static @Nullable Version newestVersion(View store, byte[] key) {
+    try (Snapshot snapshot = store.engine().snapshot()) {
+      return snapshot.get(key, Long.MAX_VALUE, true);
+    }
+  }
+
   /** Returns the value of a version that was read with its payload. */
   static byte[] valueOf(Version version) {
     byte[] payload = Check.present(version.payload(), "a version without its payload");

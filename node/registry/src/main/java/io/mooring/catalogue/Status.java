@@ -1,6 +1,6 @@
 package io.mooring.catalogue;
 
-import io.mooring.client.ServiceInstance;
+import io.mooring.client.internal.InstanceRecord;
 
 /** The state of an instance, named as by the Java client. Only {@link #UP} takes traffic. */
 public enum Status {
@@ -9,7 +9,7 @@ public enum Status {
   DOWN,
   DRAINED;
 
-  static Status of(ServiceInstance.Status stored) {
+  static Status of(InstanceRecord.Status stored) {
     return switch (stored) {
       case UP -> UP;
       case STARTING -> STARTING;
@@ -18,7 +18,7 @@ public enum Status {
     };
   }
 
-  ServiceInstance.Status toStored() {
-    return ServiceInstance.Status.valueOf(name());
+  InstanceRecord.Status toStored() {
+    return InstanceRecord.Status.valueOf(name());
   }
 }
