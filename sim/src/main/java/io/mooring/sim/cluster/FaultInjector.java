@@ -45,9 +45,7 @@ final class FaultInjector {
 
   /** Ends all faults and restarts the members that are down. */
   void end() {
-    over = true;
-    world.network.calm();
-    world.transport.calm = true;
+    calm();
     for (Member member : world.members()) {
       member.disk.crashAtCall = Long.MAX_VALUE;
       member.disk.failSync = Long.MAX_VALUE;
@@ -62,6 +60,13 @@ final class FaultInjector {
         world.start(member);
       }
     }
+  }
+
+  /** Lets no further fault begin, and heals the network. */
+  void calm() {
+    over = true;
+    world.network.calm();
+    world.transport.calm = true;
   }
 
   boolean isOver() {

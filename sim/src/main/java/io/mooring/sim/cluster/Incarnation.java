@@ -200,7 +200,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
               : SegmentLog.create(member.disk, config, filesLoop);
       Recovery.check(log, engine.state());
       if (member.joining == null) {
-        InitialEntries.first(log, founding());
+        InitialEntries.first(log, member.founding == null ? founding() : member.founding);
       }
       return engine;
     } catch (IOException e) {

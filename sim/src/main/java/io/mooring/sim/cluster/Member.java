@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.api.internalpb.Command;
 import io.mooring.log.LogConfig;
 import io.mooring.raft.core.Configuration;
 import io.mooring.simulated.SimFileStore;
@@ -24,6 +25,9 @@ final class Member {
 
   /** The cluster's configuration when this member joined; null for an initial member. */
   final @Nullable Configuration joining;
+
+  /** The first entry of a founder whose cluster does not have the ids 1 to n; otherwise null. */
+  @Nullable Command founding;
 
   SimFileStore disk;
   @Nullable Incarnation life;

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +42,9 @@ final class Network {
   private final List<Transmission> transmissions = new ArrayList<>();
 
   private boolean calm;
+
+  /** Whether the receiver of a link accepts its sender. */
+  Predicate<Link> accepts = link -> true;
 
   /** One direction of the link between two members. */
   record Link(long from, long to) {}
@@ -123,7 +127,7 @@ final class Network {
   private void arrive(Link link, Message message) {
     Member to = world.member(link.to());
     Incarnation life = to == null ? null : to.life();
-    if (life == null || cut.contains(link)) {
+    if (life == null || cut.contains(link) || !accepts.test(link)) {
       unreachable(message);
       return;
     }

@@ -12,6 +12,7 @@ import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.mvcc.InlineReadBudget;
@@ -195,6 +196,11 @@ final class ReferenceStore implements AutoCloseable {
   /** Returns each set of voters that was in force at some index of a range, the ends included. */
   Collection<List<Long>> voters(long fromIndex, long toIndex) {
     return voters.subMap(voters.floorKey(fromIndex), true, toIndex, true).values();
+  }
+
+  /** Returns the members as they are committed. */
+  MemberTable members() {
+    return machine.view(engine).members();
   }
 
   AuthTable auth() {

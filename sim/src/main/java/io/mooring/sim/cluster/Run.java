@@ -116,7 +116,7 @@ final class Run {
   }
 
   /** Returns the message of a failure, and where its cause was thrown if that was the program. */
-  private static String reason(Throwable failed) {
+  static String reason(Throwable failed) {
     Throwable cause = failed.getCause() == null ? failed : failed.getCause();
     String message =
         failed instanceof AssertionError ? String.valueOf(failed.getMessage()) : failed.toString();

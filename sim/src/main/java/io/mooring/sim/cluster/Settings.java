@@ -165,6 +165,39 @@ record Settings(
         guards[random.nextInt(guards.length)]);
   }
 
+  /**
+   * Returns random settings for a {@link MembershipRun}, which has members and faults of its own.
+   */
+  static Settings ofMembership(SplittableRandom random) {
+    Settings some = random(random, EngineKind.MEMORY);
+    return new Settings(
+        3,
+        some.segmentBytes,
+        some.retainedBytes,
+        some.retainedEntries,
+        some.syncNs,
+        some.diskNs,
+        some.loadingNs,
+        some.delayNs,
+        some.lossPercent,
+        some.doublePercent,
+        some.reorders,
+        some.driftPpm,
+        some.linksKnow,
+        false,
+        false,
+        false,
+        false,
+        false,
+        false,
+        false,
+        EngineKind.MEMORY,
+        some.encodes,
+        false,
+        false,
+        Guard.OFF);
+  }
+
   /** Returns whether anything goes wrong in the run. Otherwise its first leader stays. */
   boolean hasFaults() {
     return crashes || partitions || pauses || hangs || slowDisks || fullDisks || lossPercent > 0;

@@ -56,6 +56,7 @@ final class World implements AutoCloseable {
   private final Path root;
   private final TreeMap<Long, Member> members = new TreeMap<>();
   private List<Member> all = List.of();
+  private int disks;
   private @Nullable AssertionError fault;
 
   /**
@@ -128,10 +129,21 @@ final class World implements AutoCloseable {
   // Members.
 
   Member add(long id, @Nullable Configuration joining) {
-    Member made = new Member(this, id, root.resolve("member-" + id), joining);
-    members.put(id, made);
-    all = List.copyOf(members.values());
+    Member made = new Member(this, id, root.resolve("member-" + id + "-" + disks++), joining);
+    putIn(made);
     return made;
+  }
+
+  void putIn(Member member) {
+    members.put(member.id, member);
+    all = List.copyOf(members.values());
+  }
+
+  /** Cuts the power of a member, and takes its disk away until {@link #putIn}. */
+  void takeOut(Member member) {
+    crash(member, true);
+    members.remove(member.id);
+    all = List.copyOf(members.values());
   }
 
   /** Returns a member, or null if it does not exist or no longer exists. */

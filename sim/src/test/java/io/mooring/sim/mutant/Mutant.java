@@ -385,7 +385,40 @@ enum Mutant {
       "P18|L11|leases end",
       "lease.Lessor",
       "long deadlineNs = nowNs + seconds(ttlSeconds);",
-      "long deadlineNs = System.currentTimeMillis() * 1_000_000 + seconds(ttlSeconds);");
+      "long deadlineNs = System.currentTimeMillis() * 1_000_000 + seconds(ttlSeconds);"),
+
+  // Members that come and go, which a MembershipRun finds.
+
+  ANY_DIRECTORY(
+      "a member is accepted with another data directory than it has served with",
+      "R30",
+      "peer.DirectoryGuard",
+      "return some != 0 && other != 0 && some != other;",
+      "return false;"),
+  SILENCE_MEANS_NEW(
+      "a cluster is founded without the founders that do not answer",
+      "R31",
+      "membership.NewcomerDecision",
+      "if (!missing.isEmpty()) {",
+      "if (!missing.isEmpty() && findings.answers.size() > 0) {"),
+  DEAD_VOTER_STAYS(
+      "the leader adds a successor, and leaves the dead voter in place",
+      "R32|every server votes",
+      "membership.LeaderDecision",
+      "return remove(predecessors.get(0), \"an empty member has its peer URL\");",
+      "return add(newcomer, learnerCount + 1);"),
+  ABSENT_VOTER_REMOVED(
+      "the leader removes a voter that is not connected, to let a newcomer in",
+      "R32",
+      "membership.LeaderDecision",
+      "Member absent = absentVoter(facts);",
+      "Member absent = absentVoter(facts); if (absent != null) return remove(absent, \"\");"),
+  PROMOTION_WHILE_LAGGING(
+      "the time in which a newcomer lags counts as keeping up",
+      "R33",
+      "membership.Promotion",
+      "if (nowNs - caughtUpNs > MAX_LAG_TIMEOUTS * electionTimeoutNs) {",
+      "if (nowNs == caughtUpNs) {");
 
   /** What the bug does, for readers. */
   final String description;
@@ -400,6 +433,11 @@ enum Mutant {
     this.description = description;
     this.rules = rules;
     this.change = new SourceChange(className, correct, wrong);
+  }
+
+  /** Whether the bug shows only when disks are emptied and newcomers start. */
+  boolean concernsMembership() {
+    return compareTo(ANY_DIRECTORY) >= 0;
   }
 
   @Override

@@ -21,11 +21,14 @@ final class MutatedProgram implements AutoCloseable {
 
   private static final String SIMULATOR = "io.mooring.sim.cluster.Simulation";
 
+  private static final String MEMBERSHIP_RUN = "io.mooring.sim.cluster.MembershipRun";
+
   /** As in {@code mooring sim}, so that the command repeats a seed that has found a bug. */
   private static final long SECONDS = 15;
 
   private final Loader loader;
   private final Pattern rules;
+  private final boolean ofMembership;
 
   /**
    * What the simulator said about a program.
@@ -38,6 +41,7 @@ final class MutatedProgram implements AutoCloseable {
   private MutatedProgram(Mutant mutant, Loader loader) {
     this.rules = Pattern.compile("\\b(" + mutant.rules + ")\\b");
     this.loader = loader;
+    this.ofMembership = mutant.concernsMembership();
   }
 
   /**
@@ -62,7 +66,8 @@ final class MutatedProgram implements AutoCloseable {
   Verdict simulate(long firstSeed, int seeds) throws ReflectiveOperationException {
     Verdict other = new Verdict(0, "", "");
     for (int runs = 1; runs <= seeds; runs++) {
-      String text = failureOf(firstSeed + runs - 1);
+      long seed = firstSeed + runs - 1;
+      String text = ofMembership ? membershipFailureOf(seed) : failureOf(seed);
       List<String> problems = text.lines().takeWhile(line -> !line.isEmpty()).toList();
       for (String problem : problems) {
         if (rules.matcher(problem).find()) {
@@ -94,6 +99,18 @@ final class MutatedProgram implements AutoCloseable {
       throw new IllegalStateException("the simulator itself failed", e.getCause());
     }
     return status == 0 ? "" : bytes.toString(StandardCharsets.UTF_8);
+  }
+
+  private String membershipFailureOf(long seed) throws ReflectiveOperationException {
+    try {
+      loader.loadClass(MEMBERSHIP_RUN).getMethod("of", long.class).invoke(null, seed);
+      return "";
+    } catch (InvocationTargetException e) {
+      if (e.getCause() instanceof AssertionError broken) {
+        return String.valueOf(broken.getMessage());
+      }
+      throw new IllegalStateException("the simulator itself failed", e.getCause());
+    }
   }
 
   @Override

@@ -1,0 +1,372 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.machine.View;
+import io.mooring.machine.cluster.MemberIds;
+import io.mooring.membership.ClusterSearch;
+import io.mooring.membership.JoinService;
+import io.mooring.membership.LeaderDecision;
+import io.mooring.membership.Newcomer;
+import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.membership.NewcomerDecision.Step;
+import io.mooring.membership.Promotion;
+import io.mooring.peer.DirectoryGuard;
+import io.mooring.raft.InitialEntries;
+import io.mooring.raft.MemberLinks;
+import io.mooring.raft.core.Configuration;
+import io.mooring.simulated.SimScheduler.SimLoop;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server of a {@link MembershipRun}: an address, a disk that may be emptied, and a supervisor
+ * that starts its member with the same flags each time. It connects {@link ClusterSearch}, {@link
+ * JoinService}, {@link Promotion} and {@link DirectoryGuard} as the {@code member} package does.
+ */
+final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
+
+  private static final String TOKEN = "token";
+  private static final long ELECTION_TIMEOUT_NS = Settings.SECOND;
+
+  final int number;
+  final String url;
+  private final MembershipRun run;
+  private final World world;
+
+  Disk disk;
+  private @Nullable Search search;
+  private @Nullable Running process;
+
+  /** The content of a data directory. */
+  static final class Disk {
+    DirectoryIds ids;
+    long clusterId;
+
+    /** Null until the server has found its place. */
+    @Nullable Member member;
+
+    /** Whether it has joined by itself, and has never asked to vote. */
+    boolean joining;
+
+    Disk(long id) {
+      ids = DirectoryIds.newBuilder().setOwn(id).build();
+    }
+  }
+
+  /** A process that looks for its place. */
+  private record Search(SimLoop loop, ClusterSearch search) {}
+
+  /** A process that has its place. */
+  record Running(Incarnation life, DirectoryGuard guard, JoinService newcomers) {}
+
+  Server(MembershipRun run, int number) {
+    this.run = run;
+    this.world = run.world;
+    this.number = number;
+    this.url = World.peerUrl(number);
+    this.disk = emptyDisk();
+  }
+
+  String name() {
+    return "m" + number;
+  }
+
+  /** The id that the member has or is going to have. */
+  long memberId() {
+    return run.auto ? MemberIds.automatic(disk.ids.getOwn()) : number;
+  }
+
+  /** Returns the process, if it runs and has its place. */
+  @Nullable Running process() {
+    return process != null && process.life.equals(process.life.member.life()) ? process : null;
+  }
+
+  boolean up() {
+    return search != null || process() != null;
+  }
+
+  void start() {
+    if (disk.member == null && !run.auto) {
+      disk.member = world.add(memberId(), null);
+      disk.member.founding = foundingEntry(run.fixedFounders());
+    }
+    if (disk.member == null) {
+      startSearch();
+    } else {
+      startMember(disk.member);
+    }
+  }
+
+  void crash(boolean powerLoss) {
+    if (search != null) {
+      search.loop.kill();
+      search = null;
+    }
+    if (disk.member != null) {
+      world.crash(disk.member, powerLoss);
+    }
+  }
+
+  /** Ends the process, and returns the disk that it has used. */
+  Disk swapDisk(Disk other) {
+    crash(true);
+    Disk old = disk;
+    if (old.member != null) {
+      world.takeOut(old.member);
+    }
+    disk = other;
+    if (other.member != null) {
+      world.putIn(other.member);
+    }
+    return old;
+  }
+
+  Disk emptyDisk() {
+    return new Disk(world.random.nextLong() | 1);
+  }
+
+  /** Takes back a start that has promised nothing. */
+  void beginAnew() {
+    Member old = swapDisk(emptyDisk()).member;
+    if (old != null) {
+      old.engines.closeAll();
+    }
+  }
+
+  private void startSearch() {
+    var self =
+        io.mooring.api.etcdserverpb.Member.newBuilder()
+            .setID(memberId())
+            .setName(name())
+            .addPeerURLs(url);
+    SimLoop loop = world.scheduler.loop("search-" + number);
+    Newcomer newcomer = new Newcomer(self.build(), 0, run.founders, TOKEN);
+    search = new Search(loop, new ClusterSearch(loop, newcomer, this, ELECTION_TIMEOUT_NS));
+    search.search.start().onSuccess(this::searched);
+  }
+
+  private void searched(Step step) {
+    crash(false);
+    if (!(step instanceof Place place)) {
+      world.count("id spent");
+      beginAnew();
+      return;
+    }
+    world.trace.note("server %d takes place %d", number, place.memberId());
+    run.placed(this, place);
+    Configuration joining = new Configuration(ids(place, false), List.of(), ids(place, true));
+    Member member = world.add(place.memberId(), place.founding() ? null : joining);
+    member.founding = place.founding() ? foundingEntry(place.members()) : null;
+    disk.member = member;
+    disk.clusterId = place.clusterId();
+    disk.joining = joining.learners().contains(member.id);
+    // As on a real disk, the place is taken before the member connects.
+    run.loop.execute(
+        () -> {
+          if (!up()) {
+            start();
+          }
+        });
+  }
+
+  private static List<Long> ids(Place place, boolean learners) {
+    return place.members().stream()
+        .filter(member -> member.getIsLearner() == learners)
+        .map(member -> member.getID())
+        .toList();
+  }
+
+  private static Command foundingEntry(List<io.mooring.api.etcdserverpb.Member> founders) {
+    return Command.newBuilder()
+        .setFoundCluster(FoundCluster.newBuilder().addAllMembers(founders))
+        .build();
+  }
+
+  private void startMember(Member member) {
+    world.start(member);
+    Incarnation life = member.life();
+    if (life == null) {
+      return;
+    }
+    JoinService newcomers =
+        new JoinService(
+            life.peerLoop,
+            member.id,
+            new LeaderDecision.Rules(disk.clusterId, run.auto, Newcomer.tokenDigest(TOKEN), 1),
+            life.raft,
+            new Links(life),
+            id -> world.member(id) != null && world.network.receives(memberOf(id)),
+            ELECTION_TIMEOUT_NS);
+    process = new Running(life, new DirectoryGuard(member.id, disk.ids, this), newcomers);
+    life.peerLoop.execute(() -> awaitServing(life));
+  }
+
+  private Member memberOf(long id) {
+    return Objects.requireNonNull(world.member(id));
+  }
+
+  private void awaitServing(Incarnation life) {
+    if (!life.serving) {
+      life.peerLoop.timer(100 * Settings.MS, () -> awaitServing(life));
+    } else if (!life.raft.view().members().voters().contains(life.member.id)) {
+      Promotion promotion =
+          new Promotion(
+              life.peerLoop,
+              life.member.id,
+              life.raft,
+              leaderId -> askForPromotion(life, leaderId),
+              ELECTION_TIMEOUT_NS);
+      var unused = promotion.start();
+    }
+  }
+
+  private Future<JoinAnswer> askForPromotion(Incarnation life, long leaderId) {
+    run.asksToVote(this);
+    disk.joining = false;
+    return run.call(
+        this,
+        life.peerLoop,
+        run.serverOf(leaderId),
+        2 * ELECTION_TIMEOUT_NS,
+        leader ->
+            leader.asLeader(
+                (newcomers, deadlineNs) -> newcomers.promote(life.member.id, deadlineNs)));
+  }
+
+  // Calls of a newcomer.
+
+  @Override
+  public Future<ClusterDescription> describe(String to, DescribeCluster request, long timeoutNs) {
+    SimLoop loop = Objects.requireNonNull(search).loop;
+    return run.call(this, loop, run.serverAt(to), timeoutNs, other -> other.answer(request));
+  }
+
+  @Override
+  public Future<JoinAnswer> join(String to, JoinRequest request, long timeoutNs) {
+    return run.call(
+        this,
+        Objects.requireNonNull(search).loop,
+        run.serverAt(to),
+        timeoutNs,
+        other -> other.asLeader((newcomers, endNs) -> newcomers.join(request, false, endNs)));
+  }
+
+  // What other servers bring about.
+
+  private Future<ClusterDescription> answer(DescribeCluster request) {
+    Running running = process();
+    if (running == null) {
+      return search == null ? Future.failedFuture("down") : search.search.describe(request);
+    }
+    View view = running.life.raft.view();
+    return Future.succeededFuture(
+        ClusterDescription.newBuilder()
+            .setClusterId(disk.clusterId)
+            .setAppliedIndex(view.appliedIndex())
+            .addAllMembers(view.members().list())
+            .setLeads(leads(running.life))
+            .build());
+  }
+
+  private interface LeaderCall {
+    Future<JoinAnswer> serve(JoinService newcomers, long deadlineNs);
+  }
+
+  private Future<JoinAnswer> asLeader(LeaderCall call) {
+    Running running = process();
+    if (running == null || !leads(running.life)) {
+      return Future.failedFuture("not the leader");
+    }
+    SimLoop loop = running.life.peerLoop;
+    return Future.future(
+        answer ->
+            loop.execute(
+                () ->
+                    call.serve(running.newcomers, loop.nowNs() + 2 * ELECTION_TIMEOUT_NS)
+                        .onComplete(answer)));
+  }
+
+  private static boolean leads(Incarnation life) {
+    return life.serving && life.raft.status().leaderId() == life.member.id;
+  }
+
+  /** Takes the greeting or a ping of a running member, and returns whether it is accepted. */
+  boolean greetedBy(Server other) {
+    Running caller = Objects.requireNonNull(other.process());
+    Running running = process();
+    if (search != null) {
+      search.search.calledBy(List.of(other.url));
+    }
+    if (running == null) {
+      return false;
+    }
+    if (caller.life.raft.view().appliedIndex() > InitialEntries.FIRST_INDEX) {
+      caller.guard.served();
+    }
+    long callerId = caller.life.member.id;
+    View view = running.life.raft.view();
+    if (other.disk.joining && view.members().wasRemoved(callerId)) {
+      world.count("newcomer dropped");
+      other.endLater();
+    }
+    long disputed = running.guard.meet(callerId, caller.guard.ids(), view.members().voters());
+    return disputed == DirectoryGuard.NO_CONFLICT;
+  }
+
+  @Override
+  public void changed(DirectoryIds ids) {
+    disk.ids = ids;
+  }
+
+  @Override
+  public void dataLost(long witnessId) {
+    that(run.hasLostItsDisk(this), "R30 server " + number + " is refused with its own disk");
+    world.count("lost disk recognized");
+    endLater();
+  }
+
+  @Override
+  public void otherHistory(List<Long> voterIds) {
+    throw new AssertionError("R30 server " + number + " finds another history at " + voterIds);
+  }
+
+  private void endLater() {
+    Disk refused = disk;
+    run.loop.execute(
+        () -> {
+          if (disk.equals(refused) && (refused.joining || !run.auto)) {
+            beginAnew();
+          }
+        });
+  }
+
+  /** The links of a member, which are up only to a process that runs. */
+  private final class Links implements MemberLinks {
+    private final Incarnation life;
+
+    Links(Incarnation life) {
+      this.life = life;
+    }
+
+    @Override
+    public long connectedNs(long id) {
+      Server other = run.serverOf(id);
+      return other != null && other.process() != null && run.reaches(Server.this, other) ? 0 : -1;
+    }
+
+    @Override
+    public long matchIndex(long id) {
+      return life.raft.links().matchIndex(id);
+    }
+  }
+}

@@ -1,0 +1,37 @@
+package io.mooring.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.testing.Covers;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@link MembershipRun}. {@code -Dmembership.seed} and {@code .seeds} choose other seeds. */
+@Tag("long")
+class MembershipSimTest {
+
+  private static final long FIRST_SEED = Long.getLong("membership.seed", 1);
+  private static final int SEEDS = Integer.getInteger("membership.seeds", 12);
+
+  @Test
+  @Covers({"P5", "R30", "R31", "R32", "R33"})
+  void emptiedAndNewMembersFindTheirPlaceAndNoWriteIsLost() throws IOException {
+    Map<String, Integer> counts = new TreeMap<>();
+    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+      MembershipRun.of(seed).forEach((event, count) -> counts.merge(event, count, Integer::sum));
+    }
+    assertThat(counts)
+        .containsKeys(
+            "disk emptied",
+            "lost disk recognized",
+            "newcomer started",
+            "newcomer dropped",
+            "asks to vote",
+            "installed",
+            "partition",
+            "power cut");
+  }
+}
