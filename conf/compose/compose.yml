@@ -15,6 +15,7 @@ x-cluster: &cluster
   MOORING_INITIAL_CLUSTER: m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380
   # A member whose volume was removed joins again by itself.
   MOORING_INITIAL_CLUSTER_STATE: auto
+  MOORING_PRESET: registry
   MOORING_QUOTA_BACKEND_BYTES: "2147483648"
   MOORING_LISTEN_PEER_URLS: http://0.0.0.0:2380
 
