@@ -1,5 +1,6 @@
 package io.mooring.dialect;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
@@ -7,6 +8,7 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
+import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
@@ -68,6 +70,22 @@ public final class StoreAccess {
     }
     // A member that lags must not go by a permission that has been revoked.
     return access.linearizable(requester.context(), () -> Access.writing(keys.range()));
+  }
+
+  /** Like {@link #requireWrite}, but the permission for one of the keys is enough. */
+  public Future<?> requireWriteOfAny(Requester requester, Keys keys) {
+    if (!access.enabled()) {
+      return Future.succeededFuture();
+    }
+    return access
+        .linearizable(requester.context(), () -> Access.need(Access.Need.USER))
+        .compose(view -> access.authenticate(requester.context()))
+        .map(caller -> Authorizer.mayWriteAny(consensus.view().auth(), caller, keys.range()))
+        .compose(
+            allowed ->
+                allowed
+                    ? Future.succeededFuture()
+                    : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()));
   }
 
   /** Returns whether the requester has the role root, as all have while users are off. */

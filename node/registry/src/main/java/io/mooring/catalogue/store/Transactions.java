@@ -55,10 +55,28 @@ public final class Transactions {
     }
   }
 
+  /**
+   * The result of an update.
+   *
+   * @param revision that of its write; without one, that of its reads
+   */
+  public record Updated<T>(T result, long revision) {}
+
   private final LocalClient client;
+  private final int maxReplyBytes;
 
   public Transactions(LocalClient client) {
+    this(client, Integer.MAX_VALUE);
+  }
+
+  private Transactions(LocalClient client, int maxReplyBytes) {
     this.client = client;
+    this.maxReplyBytes = maxReplyBytes;
+  }
+
+  /** Returns transactions whose reads fail with {@link Code#RESOURCE_EXHAUSTED} beyond a size. */
+  public Transactions withMaxReplyBytes(int bytes) {
+    return new Transactions(client, bytes);
   }
 
   /** Makes some reads in one state of the store. */
@@ -74,7 +92,9 @@ public final class Transactions {
           read.request().toBuilder().setSerializable(consistency == Consistency.LOCAL);
       txn.addSuccess(RequestOp.newBuilder().setRequestRange(range));
     }
-    return client.txn(requester.context(), txn.build()).map(found -> new ReadResult(reads, found));
+    return client
+        .txn(requester.context(), txn.build(), maxReplyBytes)
+        .map(found -> new ReadResult(reads, found));
   }
 
   /** Runs a transaction once. */
@@ -107,7 +127,17 @@ public final class Transactions {
       String subject,
       List<Read> reads,
       Function<ReadResult, Future<Decision<T>>> decide) {
-    return new Update<>(requester, subject, reads, decide).attempt();
+    return new Update<>(requester, subject, reads, decide).attempt().map(Updated::result);
+  }
+
+  /** Like {@link #update}, for a caller that reports the revision. */
+  public <T> Future<Updated<T>> updateWithRevision(
+      Requester requester,
+      String subject,
+      List<Read> reads,
+      Function<ReadResult, Decision<T>> decide) {
+    return new Update<>(requester, subject, reads, decide.andThen(Future::succeededFuture))
+        .attempt();
   }
 
   /** Grants a lease, and returns its id. */
@@ -133,23 +163,30 @@ public final class Transactions {
       this.decide = decide;
     }
 
-    Future<T> attempt() {
+    Future<Updated<T>> attempt() {
       if (attempts++ == MAX_ATTEMPTS) {
         String text = "mooring: others keep changing " + subject + "; try again";
         return Future.failedFuture(new TransportError(Code.ABORTED, text).exception());
       }
       return read(requester, Consistency.LINEARIZABLE, reads)
-          .compose(decide)
-          .compose(this::carryOut);
+          .compose(
+              found -> {
+                long readRevision = found.revision();
+                return decide.apply(found).compose(decision -> carryOut(decision, readRevision));
+              });
     }
 
-    private Future<T> carryOut(Decision<T> decision) {
-      Future<T> done = Future.succeededFuture(decision.result());
+    private Future<Updated<T>> carryOut(Decision<T> decision, long readRevision) {
       Transaction write = decision.write();
       if (write == null) {
-        return done;
+        return Future.succeededFuture(new Updated<>(decision.result(), readRevision));
       }
-      return commit(requester, write).compose(result -> result.succeeded() ? done : attempt());
+      return commit(requester, write)
+          .compose(
+              outcome ->
+                  outcome.succeeded()
+                      ? Future.succeededFuture(new Updated<>(decision.result(), outcome.revision()))
+                      : attempt());
     }
   }
 }

@@ -81,7 +81,26 @@ public final class LocalClient {
   }
 
   public Future<TxnResponse> txn(CallContext context, TxnRequest request) {
-    return methods.txn.call(context, request).map(reply -> parse(reply, TxnResponse.parser()));
+    return txn(context, request, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Fails with {@link Code#RESOURCE_EXHAUSTED} instead of parsing a reply of more bytes. No budget
+   * counts a parsed reply, which takes several times its size.
+   */
+  public Future<TxnResponse> txn(CallContext context, TxnRequest request, int maxReplyBytes) {
+    return methods
+        .txn
+        .call(context, request)
+        .map(
+            reply -> {
+              if (reply.size() > maxReplyBytes) {
+                reply.close();
+                String text = "mooring: the keys have more than " + maxReplyBytes + " bytes";
+                throw new TransportError(Code.RESOURCE_EXHAUSTED, text).exception();
+              }
+              return parse(reply, TxnResponse.parser());
+            });
   }
 
   public Future<RangeResponse> range(CallContext context, RangeRequest request) {

@@ -162,6 +162,11 @@ public final class AuthTable {
     return permissionsOf(name).reads;
   }
 
+  /** Returns the keys that the roles of an existing user allow to write. */
+  KeyRangeSet writable(String name) {
+    return permissionsOf(name).writes;
+  }
+
   private Permissions permissionsOf(String name) {
     return permissions.computeIfAbsent(name, this::unite);
   }

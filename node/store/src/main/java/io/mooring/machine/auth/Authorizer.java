@@ -64,6 +64,13 @@ public final class Authorizer {
         : auth.readable(caller.user()).ranges();
   }
 
+  /** Returns whether a caller may write at least one key of a range. */
+  public static boolean mayWriteAny(AuthTable auth, Caller caller, KeyRange keys) {
+    return !auth.enabled()
+        || isRoot(auth, caller)
+        || auth.writable(caller.user()).ranges().stream().anyMatch(keys::overlaps);
+  }
+
   /** Returns the users that have an access, sorted by name. */
   public static List<String> usersWith(AuthTable auth, Access access) {
     return auth.userNames().stream()
