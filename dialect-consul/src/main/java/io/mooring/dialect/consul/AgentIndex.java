@@ -1,151 +1,150 @@
 package io.mooring.dialect.consul;
 
-import io.mooring.catalogue.CatalogueCursor;
-import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Change;
-import io.mooring.catalogue.HealthCheck;
+import io.mooring.api.error.Code;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.catalogue.Namespace;
-import io.mooring.catalogue.Service;
-import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.AgentTable.Agent;
+import io.mooring.dialect.consul.AgentTable.LocalId;
+import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Predicate;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds Consul's instances by the ids that an agent gives its services and checks. It catches up
- * with the catalogue when it is asked, so it costs nothing unless it is used. It checks no
- * permission. Confined to its loop.
+ * Finds the instances that a request names by an id. An instance that the caller may neither read
+ * nor write gets the same answer as one that does not exist. Confined to its loop.
  */
-final class AgentIndex implements CatalogueCursor.Follower {
-
-  /** The scope of ids. */
-  record Agent(Namespace namespace, String node) {
-    static Agent of(Call call) {
-      return new Agent(call.namespace(), call.node());
-    }
-  }
-
-  /** The instances of one agent. */
-  static final class Ids {
-    final Map<String, InstanceName> services = new TreeMap<>();
-    final Map<String, InstanceName> checks = new HashMap<>();
-  }
-
-  /** A state of the catalogue, with the ids of an agent in it. They change with the next call. */
-  record Found(Reading reading, Ids ids) {}
+final class AgentIndex {
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
-  private final CatalogueCursor cursor;
-  private Map<Agent, Ids> agents = new HashMap<>();
+  private final AgentTable table;
 
-  /** Completes when the table of the last reset is built, which happens off the loop. */
-  private Future<?> built = Future.succeededFuture();
-
-  AgentIndex(RegistryAccess registry, DialectLoop loop) {
+  AgentIndex(RegistryAccess registry, DialectLoop loop, AgentTable table) {
     this.registry = registry;
     this.loop = loop;
-    this.cursor = loop.cursor();
+    this.table = table;
   }
 
-  Future<Found> read(Requester requester, Agent agent, Consistency consistency) {
-    return registry.read(requester, consistency).compose(reading -> catchUp(reading, agent));
-  }
-
-  /**
-   * Reads locally, and asks the leader only if that lacks what is wanted. This member may lag after
-   * a registration at another, and Spring's client never recovers from a wrong 404.
-   */
-  Future<Found> find(Requester requester, Agent agent, Predicate<Ids> wanted) {
-    return read(requester, agent, Consistency.LOCAL)
-        .compose(
-            found -> {
-              if (wanted.test(found.ids())) {
-                return Future.succeededFuture(found);
-              }
-              return read(requester, agent, Consistency.LINEARIZABLE);
-            });
-  }
-
-  /** Returns whether any agent has an id. */
-  boolean anyAgentHas(Predicate<Ids> wanted) {
-    return agents.values().stream().anyMatch(wanted);
-  }
-
-  private Future<Found> catchUp(Reading earlier, Agent agent) {
-    Reading reading = registry.refresh(earlier);
-    if (built.failed()) {
-      cursor.rewind();
-    }
-    if (built.isComplete()) {
-      cursor.deliver(reading.view(), this);
-    }
-    if (built.succeeded()) {
-      return Future.succeededFuture(new Found(reading, agents.getOrDefault(agent, new Ids())));
-    }
-    return built.compose(done -> catchUp(earlier, agent));
-  }
-
-  @Override
-  public void reset(CatalogueView view) {
-    built = loop.offLoop(() -> tableOf(view)).map(table -> agents = table);
-  }
-
-  @Override
-  public void changed(Change change) {
-    remove(change.service(), change.before());
-    add(agents, change.service(), change.after());
-  }
-
-  private static Map<Agent, Ids> tableOf(CatalogueView view) {
-    Map<Agent, Ids> table = new HashMap<>();
-    for (Service service : view.allServices()) {
-      for (Instance instance : service.allInstances()) {
-        add(table, service.fullName(), instance);
-      }
-    }
+  /** Returns the table, which has all that the last {@link #read} has. */
+  AgentTable table() {
     return table;
   }
 
-  private static void add(Map<Agent, Ids> table, ServiceName service, @Nullable Instance instance) {
-    if (instance == null || !ConsulDetails.isConsuls(instance)) {
-      return;
-    }
-    ConsulDetails details = ConsulDetails.of(instance);
-    InstanceName name = new InstanceName(service, instance.id());
-    Agent agent = new Agent(service.namespace(), details.node().name());
-    Ids ids = table.computeIfAbsent(agent, any -> new Ids());
-    ids.services.put(details.id(), name);
-    for (HealthCheck check : instance.checks()) {
-      ids.checks.put(check.id(), name);
-    }
+  /** Reads the catalogue, and lets the table catch up with it. */
+  Future<Reading> read(Requester requester, Consistency consistency) {
+    return registry.read(requester, consistency).compose(this::catchUp);
   }
 
-  /** An id that another instance has taken meanwhile stays with that. */
-  private void remove(ServiceName service, @Nullable Instance instance) {
-    if (instance == null || !ConsulDetails.isConsuls(instance)) {
-      return;
+  private Future<Reading> catchUp(Reading reading) {
+    CompletableFuture<?> building = table.catchUp(reading.view(), loop);
+    if (building == null) {
+      return Future.succeededFuture(reading);
     }
-    ConsulDetails details = ConsulDetails.of(instance);
-    InstanceName name = new InstanceName(service, instance.id());
-    Agent agent = new Agent(service.namespace(), details.node().name());
-    Ids ids = agents.getOrDefault(agent, new Ids());
-    ids.services.remove(details.id(), name);
-    for (HealthCheck check : instance.checks()) {
-      ids.checks.remove(check.id(), name);
+    Promise<Void> built = Promise.promise();
+    var unused =
+        building.whenComplete(
+            (done, cause) -> loop.execute(() -> built.complete(null, unwrapped(cause))));
+    return built.future().compose(done -> catchUp(registry.refresh(reading)));
+  }
+
+  private static @Nullable Throwable unwrapped(@Nullable Throwable cause) {
+    return cause instanceof CompletionException wrapper ? wrapper.getCause() : cause;
+  }
+
+  /**
+   * Finds the instances with an id at the caller's node, at least one, or else fails with 404.
+   *
+   * <p>It asks the leader only after a miss. This member may lag after a registration at another,
+   * and Spring's client never recovers from a wrong 404.
+   */
+  Future<List<InstanceName>> find(Call call, LocalId id) {
+    Agent agent = Agent.of(call);
+    return read(call.requester(), Consistency.LOCAL)
+        .compose(reading -> accessible(call, reading, table.find(agent, id)))
+        .compose(
+            names -> names.isEmpty() ? findAfterMiss(call, id) : Future.succeededFuture(names));
+  }
+
+  private Future<List<InstanceName>> findAfterMiss(Call call, LocalId id) {
+    return read(call.requester(), Consistency.LINEARIZABLE)
+        .compose(
+            reading ->
+                accessible(call, reading, table.find(Agent.of(call), id))
+                    .compose(
+                        names ->
+                            names.isEmpty()
+                                ? refuseUnknown(call, reading, id)
+                                : Future.succeededFuture(names)));
+  }
+
+  private <T> Future<T> refuseUnknown(Call call, Reading reading, LocalId id) {
+    boolean elsewhere =
+        table.findAtAnyAgent(call.namespace(), id).stream()
+            .anyMatch(name -> mayRead(reading, name));
+    String hint = elsewhere ? ". Another address has this id; see --consul-nodes=shared" : "";
+    return requireWriteOfAnyInstance(call)
+        .compose(
+            allowed -> Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownText(id) + hint)));
+  }
+
+  /** Some clients register again on the code, and others on the text of older servers. */
+  static String unknownText(LocalId id) {
+    String quoted = "\"" + id.text() + "\"";
+    return switch (id.kind()) {
+      case SERVICE -> "Unknown service ID " + quoted;
+      case CHECK ->
+          "Unknown check ID " + quoted + ": CheckID " + quoted + " does not have associated TTL";
+    };
+  }
+
+  /** Tells a caller without any permission so, whatever it has asked for. */
+  Future<?> requireWriteOfAnyInstance(Call call) {
+    Keys instances = Keys.prefix(call.namespace().keys().serving());
+    return registry.store().requireWriteOfAny(call.requester(), instances);
+  }
+
+  /** Returns those of some instances that the caller may read or write. */
+  Future<List<InstanceName>> accessible(Call call, Reading reading, List<InstanceName> names) {
+    if (names.stream().allMatch(name -> mayRead(reading, name))) {
+      return Future.succeededFuture(names);
     }
-    if (ids.services.isEmpty()) {
-      agents.remove(agent);
-    }
+    return writable(call, names)
+        .map(
+            writable ->
+                names.stream()
+                    .filter(name -> writable.contains(name) || mayRead(reading, name))
+                    .toList());
+  }
+
+  /** Returns those of some instances that the caller may write. */
+  Future<List<InstanceName>> writable(Call call, List<InstanceName> names) {
+    List<? extends Future<?>> checks =
+        names.stream()
+            .map(name -> registry.instances().requireWrite(call.requester(), name))
+            .toList();
+    return Future.join(checks)
+        .otherwiseEmpty()
+        .map(
+            done ->
+                IntStream.range(0, names.size())
+                    .filter(i -> checks.get(i).succeeded())
+                    .mapToObj(names::get)
+                    .toList());
+  }
+
+  private static boolean mayRead(Reading reading, InstanceName name) {
+    Instance instance = reading.view().instance(name);
+    return instance != null && reading.selection().has(instance);
   }
 }

@@ -8,15 +8,19 @@ import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.AgentTable.Agent;
+import io.mooring.dialect.consul.AgentTable.LocalId;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The reads below {@code agent}, which see what the caller's node has registered. */
 final class AgentReads {
@@ -24,11 +28,13 @@ final class AgentReads {
   private final RegistryAccess registry;
   private final DialectLoop loop;
   private final AgentIndex index;
+  private final JsonParts json;
 
-  AgentReads(RegistryAccess registry, DialectLoop loop, AgentIndex index) {
+  AgentReads(RegistryAccess registry, DialectLoop loop, AgentIndex index, JsonParts json) {
     this.registry = registry;
     this.loop = loop;
     this.index = index;
+    this.json = json;
   }
 
   void addTo(ConsulApi api) {
@@ -39,34 +45,47 @@ final class AgentReads {
     api.add("GET", "agent/health/service/name/", this::healthByName);
   }
 
-  /** Makes a reply from the entries of the caller's node. It does so off the loop. */
-  private Future<HttpReply> serve(Call call, Function<List<ServiceEntry>, HttpReply> encode) {
+  /** Some instances of the caller's node, which are converted each time that they are streamed. */
+  private record Entries(Reading reading, List<InstanceName> names, String datacenter) {
+
+    Stream<ServiceEntry> stream() {
+      return names.stream().flatMap(name -> Stream.ofNullable(entryOf(name)));
+    }
+
+    /** An agent lists only the checks that were registered. */
+    private @Nullable ServiceEntry entryOf(InstanceName name) {
+      Instance instance = reading.view().instance(name);
+      if (instance == null || !reading.selection().has(instance)) {
+        return null;
+      }
+      ServiceEntry entry =
+          ServiceEntry.of(new Named(name.service(), instance), reading, datacenter);
+      return instance.checks().isEmpty() ? entry.withOnlyMaintenance() : entry;
+    }
+  }
+
+  /**
+   * Makes a reply off the loop, from the instances that a function selects at the caller's node.
+   */
+  private Future<HttpReply> serve(
+      Call call, Function<Agent, List<InstanceName>> select, Function<Entries, HttpReply> encode) {
     // An agent answers without a leader, and so does a member.
     Consistency consistency =
         registry.leaderId() == 0 ? Consistency.LOCAL : Consistency.LINEARIZABLE;
     return index
-        .read(call.requester(), AgentIndex.Agent.of(call), consistency)
-        .compose(
-            found -> {
-              Reading reading = found.reading();
-              List<InstanceName> names = List.copyOf(found.ids().services.values());
-              return loop.offLoop(() -> encode.apply(entries(reading, names, call.settings())));
-            });
+        .read(call.requester(), consistency)
+        .map(
+            reading ->
+                new Entries(reading, select.apply(Agent.of(call)), call.settings().datacenter()))
+        .compose(entries -> loop.offLoop(() -> encode.apply(entries)));
   }
 
-  /** An agent lists only the checks that were registered. */
-  private static List<ServiceEntry> entries(
-      Reading reading, List<InstanceName> names, ConsulSettings settings) {
-    List<ServiceEntry> entries = new ArrayList<>();
-    for (InstanceName name : names) {
-      Instance instance = reading.view().instance(name);
-      if (instance != null && reading.selection().has(instance)) {
-        ServiceEntry entry =
-            ServiceEntry.of(new Named(name.service(), instance), settings.datacenter(), false);
-        entries.add(instance.checks().isEmpty() ? entry.withOnlyMaintenance() : entry);
-      }
-    }
-    return entries;
+  private Future<HttpReply> serveOne(
+      Call call, String id, HttpReply unknown, Function<ServiceEntry, HttpReply> encode) {
+    return serve(
+        call,
+        agent -> index.table().find(agent, LocalId.ofService(id)),
+        entries -> entries.stream().findAny().map(encode).orElse(unknown));
   }
 
   private Future<HttpReply> mapBy(
@@ -75,13 +94,11 @@ final class AgentReads {
         Filter.parse(call.text("filter"), shape.apply(ServiceEntry.SAMPLE).get(0));
     return serve(
         call,
+        index.table()::allOf,
         entries -> {
-          JsonObject map = new JsonObject();
-          entries.stream()
-              .flatMap(entry -> shape.apply(entry).stream())
-              .filter(filter)
-              .forEach(element -> map.put(element.getString(idField), element));
-          return HttpReply.json(200, map);
+          Stream<JsonObject> elements =
+              entries.stream().flatMap(entry -> shape.apply(entry).stream());
+          return JsonParts.object(List.of(json.fieldsBy(idField, elements.filter(filter))));
         });
   }
 
@@ -90,48 +107,47 @@ final class AgentReads {
     if (call.has("hash")) {
       throw Exchange.invalid("Mooring does not block on a hash; use health/service with an index");
     }
-    return serve(
+    return serveOne(
         call,
-        entries -> {
-          List<ServiceEntry> found = withId(entries, id);
-          if (found.isEmpty()) {
-            return HttpReply.text(404, "unknown service ID: " + id);
-          }
-          return HttpReply.json(200, found.get(0).serviceJson());
+        id,
+        HttpReply.text(404, "unknown service ID: " + id),
+        entry -> {
+          JsonObject service = entry.serviceJson();
+          String hash = HexFormat.of().toHexDigits(service.encode().hashCode());
+          return HttpReply.json(200, service.put("ContentHash", hash));
         });
-  }
-
-  private static List<ServiceEntry> withId(List<ServiceEntry> entries, String id) {
-    return entries.stream().filter(entry -> entry.service().id().equals(id)).toList();
   }
 
   private Future<HttpReply> healthById(Call call) {
     String id = call.requiredRest("service ID");
     boolean asText = wantsText(call);
-    return serve(
+    return serveOne(
         call,
-        entries -> {
-          List<ServiceEntry> found = withId(entries, id);
-          if (found.isEmpty()) {
-            return HttpReply.text(404, "ServiceId " + id + " Not Found");
-          }
-          return asText ? healthText(found) : healthJson(found, aggregated(found.get(0)));
-        });
+        id,
+        HttpReply.text(404, "ServiceId " + id + " Not Found"),
+        entry ->
+            asText
+                ? healthText(entry.state())
+                : HttpReply.json(statusOf(entry.state()), aggregated(entry)));
   }
 
   private Future<HttpReply> healthByName(Call call) {
     String name = call.requiredRest("service name");
     boolean asText = wantsText(call);
+    String segment = RegistryAccess.segment(name);
     return serve(
         call,
+        agent ->
+            index.table().allOf(agent).stream()
+                .filter(instance -> instance.service().name().equalsIgnoreCase(segment))
+                .toList(),
         entries -> {
-          List<ServiceEntry> found =
-              entries.stream().filter(it -> it.service().name().equalsIgnoreCase(name)).toList();
-          if (found.isEmpty()) {
+          List<State> states = entries.stream().map(ServiceEntry::state).toList();
+          if (states.isEmpty()) {
             return HttpReply.text(404, "ServiceName " + name + " Not Found");
           }
-          JsonArray all = new JsonArray(found.stream().map(AgentReads::aggregated).toList());
-          return asText ? healthText(found) : healthJson(found, all);
+          State worst = ServiceEntry.worst(states);
+          return asText ? healthText(worst) : healthList(worst, entries);
         });
   }
 
@@ -140,25 +156,22 @@ final class AgentReads {
         || call.exchange().header("Accept").equals("text/plain");
   }
 
-  private static HttpReply healthText(List<ServiceEntry> entries) {
-    return HttpReply.text(statusOf(entries), worst(entries).text());
+  private static HttpReply healthText(State state) {
+    return HttpReply.text(statusOf(state), state.text());
   }
 
-  private static HttpReply healthJson(List<ServiceEntry> entries, Object json) {
-    return HttpReply.json(statusOf(entries), json);
+  private HttpReply healthList(State worst, Entries entries) {
+    byte[] elements = json.elements(entries.stream().map(AgentReads::aggregated));
+    return HttpReply.of(statusOf(worst), HttpReply.JSON, JsonParts.array(List.of(elements)).body());
   }
 
   /** Load balancers use these routes as their own checks, and go by the status. */
-  private static int statusOf(List<ServiceEntry> entries) {
-    return switch (worst(entries)) {
+  private static int statusOf(State state) {
+    return switch (state) {
       case PASSING -> 200;
       case WARNING -> 429;
       case PENDING, CRITICAL -> 503;
     };
-  }
-
-  private static State worst(List<ServiceEntry> entries) {
-    return ServiceEntry.worst(entries.stream().map(ServiceEntry::state).toList());
   }
 
   private static JsonObject aggregated(ServiceEntry entry) {

@@ -2,14 +2,19 @@ package io.mooring.dialect.consul;
 
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.consul.AgentIndex.Agent;
-import io.mooring.dialect.consul.AgentIndex.Ids;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.AgentTable.Agent;
+import io.mooring.dialect.consul.AgentTable.LocalId;
 import io.mooring.dialect.consul.ServiceDefinition.OtherChecks;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
@@ -18,27 +23,22 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registrations, their checks, and maintenance: the writes below {@code agent} and {@code catalog}.
- * Requests name services and checks by ids that are unique on their node. Confined to its loop.
+ * Registrations, their checks, and maintenance: the writes below {@code agent}. Requests name
+ * services and checks by their ids on the caller's node. Confined to its loop.
+ *
+ * <p>Several instances of a node may give their checks the same id. In Consul the last one takes
+ * the check, and the others pass for ever. Here each keeps its own, and a request for the id
+ * applies to all of them.
  */
 final class AgentWrites {
 
-  private static final int MAX_BODY_BYTES = 4 << 20;
-
-  private static final HttpReply AGENT_DONE = HttpReply.empty(200);
-  private static final HttpReply CATALOG_DONE = HttpReply.json(200, true);
+  private static final HttpReply DONE = HttpReply.empty(200);
   private static final String DEFAULT_REASON =
       "Maintenance mode is enabled for this service, but no reason was provided.";
-
-  /** Finds an instance among those of an agent. */
-  private interface Lookup {
-    @Nullable InstanceName in(Ids ids);
-  }
 
   private final InstanceAccess instances;
   private final AgentIndex index;
@@ -49,17 +49,16 @@ final class AgentWrites {
   }
 
   void addTo(ConsulApi api) {
-    api.add("PUT", "agent/service/register", this::register).body(MAX_BODY_BYTES);
+    int bodyBytes = DialectLimits.CONSUL_DEFINITION_BYTES;
+    api.add("PUT", "agent/service/register", this::register).body(bodyBytes);
     api.add("PUT", "agent/service/deregister/", this::deregister);
     api.add("PUT", "agent/service/maintenance/", this::maintenance);
-    api.add("PUT", "agent/check/register", this::registerCheck).body(MAX_BODY_BYTES);
+    api.add("PUT", "agent/check/register", this::registerCheck).body(bodyBytes);
     api.add("PUT", "agent/check/deregister/", this::deregisterCheck);
     api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")));
     api.add("PUT", "agent/check/warn/", call -> heartbeat(call, State.WARNING, call.text("note")));
     api.add("PUT", "agent/check/fail/", call -> heartbeat(call, State.CRITICAL, call.text("note")));
-    api.add("PUT", "agent/check/update/", this::updateCheck).body(MAX_BODY_BYTES);
-    api.add("PUT", "catalog/register", this::registerInCatalog).body(MAX_BODY_BYTES);
-    api.add("PUT", "catalog/deregister", this::deregisterInCatalog).body(MAX_BODY_BYTES);
+    api.add("PUT", "agent/check/update/", this::updateCheck).body(bodyBytes);
   }
 
   // Services.
@@ -69,29 +68,22 @@ final class AgentWrites {
     ServiceDefinition sent = ServiceDefinition.ofAgent(call.body(), node);
     OtherChecks otherChecks =
         call.isTrue("replace-existing-checks") ? OtherChecks.REMOVE : OtherChecks.KEEP;
-    return store(call, sent, otherChecks).map(AGENT_DONE);
+    return store(call, sent, otherChecks).map(DONE);
   }
 
-  private Future<HttpReply> registerInCatalog(Call call) {
-    Fields body = call.body();
-    call.requireInScope(body.object("Service"));
-    return store(call, ServiceDefinition.ofCatalog(body), OtherChecks.KEEP).map(CATALOG_DONE);
-  }
-
-  /** The ids are freed first: after the registration, a repeated request would not find them. */
-  private Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
-    InstanceName name = sent.details().nameIn(call.namespace());
-    Agent agent = new Agent(call.namespace(), sent.details().node().name());
+  /** Adds or replaces a service on the node of its definition. */
+  Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
+    InstanceName spelled = sent.details().nameIn(call.namespace());
     return instances
-        .admit(call.requester(), name, sent.healthChecks())
-        .compose(admitted -> index.read(call.requester(), agent, Consistency.LINEARIZABLE))
+        .admit(call.requester(), spelled, sent.healthChecks())
+        .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
         .compose(
-            found -> {
-              if (found.reading().view().instance(name) == null) {}
-              return freeIds(call, found.ids(), sent, name);
-            })
+            reading ->
+                instances
+                    .resolve(call.requester(), spelled)
+                    .compose(name -> freeIds(call, reading, sent, name).map(name)))
         .compose(
-            freed ->
+            name ->
                 instances.register(
                     call.requester(),
                     name,
@@ -99,68 +91,66 @@ final class AgentWrites {
                     earlier -> sent.toDraft(name, earlier, otherChecks)));
   }
 
-  /** An id that is registered under another service's name leaves that service. */
-  private Future<?> freeIds(Call call, Ids ids, ServiceDefinition sent, InstanceName name) {
-    InstanceName earlier = ids.services.get(sent.details().id());
-    Future<?> checksFreed = freeCheckIds(call, ids, sent.checks(), earlier);
-    if (earlier == null || earlier.equals(name)) {
-      return checksFreed;
+  /**
+   * An id that is registered under another service's name leaves that service. This comes first:
+   * after the registration, a repeated request would not find it.
+   */
+  private Future<?> freeIds(Call call, Reading reading, ServiceDefinition sent, InstanceName name) {
+    Agent agent = new Agent(call.namespace(), sent.details().node().name());
+    List<Future<?>> writes = new ArrayList<>();
+    for (InstanceName earlier : index.table().find(agent, LocalId.ofService(sent.details().id()))) {
+      if (!earlier.equals(name)) {
+        writes.add(remove(call, earlier));
+      }
     }
-    return Future.all(checksFreed, remove(call, earlier));
+    Endpoint endpoint = Draft.endpoint(sent.endpoint());
+    for (CheckDefinition check : sent.checks()) {
+      writes.add(
+          takeFromPredecessors(call, reading, agent, check.id(), new Successor(name, endpoint)));
+    }
+    return Future.all(writes);
   }
 
   private Future<HttpReply> deregister(Call call) {
-    return findService(call, call.requiredRest("service ID"))
-        .compose(name -> remove(call, name))
-        .map(AGENT_DONE);
+    LocalId id = LocalId.ofService(call.requiredRest("service ID"));
+    return apply(call, id, name -> remove(call, name));
   }
 
   private Future<Boolean> remove(Call call, InstanceName name) {
     return instances.update(call.requester(), name, own -> null);
   }
 
-  private Future<HttpReply> deregisterInCatalog(Call call) {
-    Fields body = call.body();
-    if (!body.isSet("Node")) {
-      throw Exchange.invalid("Must provide node");
-    }
-    Agent agent = new Agent(call.namespace(), body.text("Node"));
-    String serviceId = body.text("ServiceID");
-    String checkId = body.text("CheckID");
-    return index
-        .read(call.requester(), agent, Consistency.LINEARIZABLE)
-        .map(found -> removeNamed(call, found.ids(), serviceId, checkId))
-        .compose(removals -> Future.all(removals.toList()))
-        .map(CATALOG_DONE);
-  }
-
-  /** Removes a service if one is named, or else a check, or else all services of the node. */
-  private Stream<Future<Boolean>> removeNamed(
-      Call call, Ids ids, String serviceId, String checkId) {
-    if (!serviceId.isEmpty()) {
-      return Stream.ofNullable(ids.services.get(serviceId)).map(name -> remove(call, name));
-    }
-    if (!checkId.isEmpty()) {
-      return Stream.ofNullable(ids.checks.get(checkId))
-          .map(name -> removeCheck(call, name, checkId));
-    }
-    return List.copyOf(ids.services.values()).stream().map(name -> remove(call, name));
-  }
-
+  /** Maintenance is a drain, so its end also ends one that an operator has made. */
   private Future<HttpReply> maintenance(Call call) {
     if (call.text("enable").isEmpty()) {
       throw Exchange.invalid("Missing value for enable");
     }
-    String given = call.text("reason").isEmpty() ? DEFAULT_REASON : call.text("reason");
-    String reason = call.isTrue("enable") ? given : "";
-    return findService(call, call.requiredRest("service ID"))
-        .compose(
-            name ->
-                instances.update(
-                    call.requester(),
-                    name,
-                    own -> ConsulDetails.of(own).withMaintenance(reason).writeTo(own)))
-        .map(AGENT_DONE);
+    boolean enable = call.isTrue("enable");
+    LocalId id = LocalId.ofService(call.requiredRest("service ID"));
+    if (!enable) {
+      return apply(call, id, name -> undrain(call, name));
+    }
+    String reason = call.text("reason").isEmpty() ? DEFAULT_REASON : call.text("reason");
+    return apply(
+        call,
+        id,
+        name ->
+            instances.update(
+                call.requester(),
+                name,
+                own -> ConsulDetails.of(own).withMaintenance(reason).writeTo(own)));
+  }
+
+  private Future<Boolean> undrain(Call call, InstanceName name) {
+    return instances
+        .undrain(call.requester(), name)
+        .map(
+            outcome -> {
+              if (outcome != ControlKeys.Undrain.DONE) {
+                throw Exchange.invalid("The value of this instance itself says that it is drained");
+              }
+              return true;
+            });
   }
 
   // Checks.
@@ -173,17 +163,24 @@ final class AgentWrites {
     }
     String id = body.text("ID", body.text("CheckID", body.text("Name")));
     CheckDefinition sent = CheckDefinition.ofAgent(body, id, call.exchange().caller());
-    return findService(call, body.text("ServiceID"))
-        .compose(name -> addCheck(call, name, sent))
-        .map(AGENT_DONE);
+    return apply(
+        call, LocalId.ofService(body.text("ServiceID")), name -> addCheck(call, name, sent));
   }
 
   private Future<Boolean> addCheck(Call call, InstanceName name, CheckDefinition sent) {
     return instances
         .admit(call.requester(), name, List.of(sent.check()))
-        .compose(admitted -> index.read(call.requester(), Agent.of(call), Consistency.LINEARIZABLE))
-        .compose(found -> freeCheckIds(call, found.ids(), List.of(sent), name))
-        .compose(freed -> instances.update(call.requester(), name, own -> withCheck(own, sent)));
+        .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(
+            reading -> {
+              Instance owner = reading.view().instance(name);
+              if (owner == null) {
+                return Future.succeededFuture();
+              }
+              Successor successor = new Successor(name, owner.endpoint());
+              return takeFromPredecessors(call, reading, Agent.of(call), sent.id(), successor);
+            })
+        .compose(taken -> instances.update(call.requester(), name, own -> withCheck(own, sent)));
   }
 
   private static Draft withCheck(Draft own, CheckDefinition sent) {
@@ -191,21 +188,27 @@ final class AgentWrites {
     return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
   }
 
-  /**
-   * A heartbeat names only its check, so a new check takes its id from any other service.
-   *
-   * @param owner the instance that may keep these ids; null for none
-   */
-  private Future<?> freeCheckIds(
-      Call call, Ids ids, List<CheckDefinition> checks, @Nullable InstanceName owner) {
-    List<Future<?>> updates = new ArrayList<>();
-    for (CheckDefinition check : checks) {
-      InstanceName holder = ids.checks.get(check.id());
-      if (holder != null && !holder.equals(owner)) {
-        updates.add(instances.update(call.requester(), holder, own -> giveUp(own, check.id())));
-      }
+  /** An instance that registers a check. */
+  private record Successor(InstanceName name, Endpoint endpoint) {
+
+    /** Only one process has a port, so another instance of the service there is its earlier run. */
+    boolean follows(InstanceName other, @Nullable Instance instance) {
+      return instance != null
+          && !other.equals(name)
+          && other.service().equals(name.service())
+          && endpoint.port() != 0
+          && instance.endpoint().equals(endpoint);
     }
-    return Future.all(updates);
+  }
+
+  /** The heartbeats of a program that has come back under a new id must not keep its old one. */
+  private Future<?> takeFromPredecessors(
+      Call call, Reading reading, Agent agent, String checkId, Successor successor) {
+    return Future.all(
+        index.table().find(agent, LocalId.ofCheck(checkId)).stream()
+            .filter(holder -> successor.follows(holder, reading.view().instance(holder)))
+            .map(holder -> instances.update(call.requester(), holder, own -> giveUp(own, checkId)))
+            .toList());
   }
 
   /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
@@ -219,10 +222,10 @@ final class AgentWrites {
 
   private Future<HttpReply> deregisterCheck(Call call) {
     String id = call.requiredRest("check ID");
-    return findCheck(call, id).compose(name -> removeCheck(call, name, id)).map(AGENT_DONE);
+    return apply(call, LocalId.ofCheck(id), name -> removeCheck(call, name, id));
   }
 
-  private Future<Boolean> removeCheck(Call call, InstanceName name, String checkId) {
+  Future<Boolean> removeCheck(Call call, InstanceName name, String checkId) {
     return instances.update(call.requester(), name, own -> withoutCheck(own, checkId));
   }
 
@@ -238,40 +241,38 @@ final class AgentWrites {
   /** Renews a TTL check. It writes nothing while the state stays, not even a new output. */
   private Future<HttpReply> heartbeat(Call call, State state, String output) {
     String id = call.requiredRest("check ID");
-    return findCheck(call, id)
-        .compose(name -> instances.renewCheck(call.requester(), name, id, state, output))
-        .map(renewed -> renewed ? AGENT_DONE : HttpReply.text(404, unknownCheck(id)));
+    return apply(
+        call,
+        LocalId.ofCheck(id),
+        name -> instances.renewCheck(call.requester(), name, id, state, output));
   }
 
-  // Ids.
-
-  private Future<InstanceName> findService(Call call, String id) {
-    return find(call, ids -> ids.services.get(id), "Unknown service ID \"" + id + "\"");
-  }
-
-  private Future<InstanceName> findCheck(Call call, String id) {
-    return find(call, ids -> ids.checks.get(id), unknownCheck(id));
-  }
-
-  /** Some clients register again on the code, and others on the text of older servers. */
-  private static String unknownCheck(String id) {
-    return "Unknown check ID \"" + id + "\": CheckID \"" + id + "\" does not have associated TTL";
-  }
-
-  /** Finds an instance of the caller's node, or fails with 404 and a text. */
-  private Future<InstanceName> find(Call call, Lookup lookup, String unknown) {
-    Predicate<Ids> hasId = ids -> lookup.in(ids) != null;
+  /**
+   * Applies a write to the instances with an id.
+   *
+   * @param write returns false if it has not found what it changes; 404 follows if none has
+   */
+  private Future<HttpReply> apply(
+      Call call, LocalId id, Function<InstanceName, Future<Boolean>> write) {
     return index
-        .find(call.requester(), Agent.of(call), hasId)
+        .find(call, id)
+        .compose(
+            names -> names.size() == 1 ? write.apply(names.get(0)) : applyToAll(call, names, write))
         .map(
             found -> {
-              InstanceName name = lookup.in(found.ids());
-              if (name != null) {
-                return name;
+              if (!found) {
+                throw Exchange.error(Code.NOT_FOUND, AgentIndex.unknownText(id));
               }
-              String hint = ". Another address has this id; see --consul-nodes=shared";
-              throw Exchange.error(
-                  Code.NOT_FOUND, index.anyAgentHas(hasId) ? unknown + hint : unknown);
+              return DONE;
             });
+  }
+
+  /** It leaves out the instances of other users, unless there are no others. */
+  private Future<Boolean> applyToAll(
+      Call call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
+    return index
+        .writable(call, names)
+        .map(writable -> (writable.isEmpty() ? names : writable).stream().map(write).toList())
+        .compose(writes -> Future.all(writes).map(all -> writes.stream().anyMatch(Future::result)));
   }
 }

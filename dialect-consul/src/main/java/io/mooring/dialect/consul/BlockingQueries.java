@@ -1,6 +1,10 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.dialect.DialectLimits;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
@@ -8,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -23,11 +28,17 @@ import java.util.concurrent.atomic.AtomicInteger;
  *       refreshes an application whenever an index differs, even downwards.
  *   <li>A member that has not reached the client's index does not answer with its older state
  *       before the time is over. Then it sends its own index, and the client begins again.
- *   <li>An answer without a change is allowed at any time.
+ *   <li>An answer without a change is allowed at any time. With {@code ?consistent} it comes from a
+ *       new read, and may be that read's error.
+ *   <li>Only {@code ?stale} goes on waiting at a member that has lost the leader. The holder of a
+ *       lock learns of its loss by nothing but this query, and such a member would never see the
+ *       loss. The wait ends long before the shortest session can expire: with the error "no
+ *       leader", or with the last list of services in the default mode.
  * </ol>
  *
- * <p>Requests that select the same for the same user share a <i>topic</i>, which reads once for all
- * of them and keeps one copy of the result. It exists while it has a waiter.
+ * <p>Requests that select the same, for the same user and in the same mode, share a <i>topic</i>,
+ * which reads once for all of them and keeps one copy of the result. It exists while it has a
+ * waiter.
  *
  * <pre>
  *   topic     event                                  next
@@ -46,6 +57,12 @@ final class BlockingQueries {
   /** A topic pauses for this multiple of a read's time, so it uses a third of a thread at most. */
   private static final int PAUSE_FACTOR = 2;
 
+  /** An election takes less. A member without a leader for so long is cut off from a majority. */
+  private static final long LEADERLESS_NS =
+      TimeUnit.SECONDS.toNanos(DialectLimits.CONSUL_LEADERLESS_SECONDS);
+
+  private static final long LEADER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
+
   /** What the queries need of their member and their loop. */
   interface Member {
     long nowNs();
@@ -55,6 +72,9 @@ final class BlockingQueries {
 
     /** Returns the revision that the member has applied. */
     long revision();
+
+    /** Returns for how long the member has known no leader; 0 while it knows one. */
+    long leaderlessNs();
 
     /** Returns how many requests may wait on all loops together. */
     int maxWaiting();
@@ -73,6 +93,9 @@ final class BlockingQueries {
      * services also rises with instances that the query does not select.
      */
     boolean hasExactIndex();
+
+    /** Returns whether a read in the default mode fails without a leader. */
+    boolean needsLeader();
   }
 
   /** Receives the reports of a {@link Source}, never during its call of subscribe. */
@@ -90,7 +113,9 @@ final class BlockingQueries {
    * @param topic equal for two requests only if they select the same for the same user
    * @param index that of the result which the client has
    */
-  record Request(String topic, long index, long waitNs) {}
+  record Request(String topic, ReadMode mode, long index, long waitNs) {}
+
+  private record TopicKey(String topic, ReadMode mode) {}
 
   private enum State {
     IDLE,
@@ -101,7 +126,12 @@ final class BlockingQueries {
 
   private final Member member;
   private final AtomicInteger waitingOnAllLoops;
-  private final Map<String, Topic> topics = new HashMap<>();
+  private final Map<TopicKey, Topic> topics = new HashMap<>();
+
+  /** The waiters that are not {@code ?stale}. A timer checks for the leader while there are any. */
+  private final Set<Waiter> relyingOnLeader = new LinkedHashSet<>();
+
+  private boolean checkingLeader;
   private boolean closed;
 
   BlockingQueries(Member member, AtomicInteger waitingOnAllLoops) {
@@ -125,14 +155,35 @@ final class BlockingQueries {
       waitingOnAllLoops.decrementAndGet();
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
-    Topic topic = topics.get(request.topic());
-    if (topic == null) {
-      topic = new Topic(request.topic(), source, first);
-      topics.put(request.topic(), topic);
-    }
+    Topic topic =
+        topics.computeIfAbsent(
+            new TopicKey(request.topic(), request.mode()), key -> new Topic(key, source, first));
     Waiter waiter = new Waiter(topic, request, first.revision());
+    if (request.mode() != ReadMode.STALE) {
+      relyingOnLeader.add(waiter);
+      planLeaderCheck();
+    }
     topic.add(waiter, first);
     return waiter;
+  }
+
+  boolean hasLostLeader() {
+    return member.leaderlessNs() >= LEADERLESS_NS;
+  }
+
+  private void planLeaderCheck() {
+    if (!checkingLeader && !relyingOnLeader.isEmpty()) {
+      checkingLeader = true;
+      member.timer(LEADER_CHECK_NS, this::checkLeader);
+    }
+  }
+
+  private void checkLeader() {
+    checkingLeader = false;
+    if (hasLostLeader()) {
+      List.copyOf(relyingOnLeader).forEach(Waiter::onLeaderLost);
+    }
+    planLeaderCheck();
   }
 
   /** Answers all requests that wait, and lets no more wait. */
@@ -144,7 +195,9 @@ final class BlockingQueries {
   /** One request that waits. */
   final class Waiter {
     private final Topic topic;
+    private final ReadMode mode;
     private final long clientIndex;
+    private final long startNs = member.nowNs();
 
     /** The client knows this state, so only a later one can be news. */
     private final long knownRevision;
@@ -157,6 +210,7 @@ final class BlockingQueries {
 
     private Waiter(Topic topic, Request request, long firstRevision) {
       this.topic = topic;
+      this.mode = request.mode();
       this.clientIndex = request.index();
       this.knownRevision = Math.max(firstRevision, clientIndex);
       this.clientWasAhead = clientIndex > firstRevision;
@@ -168,11 +222,44 @@ final class BlockingQueries {
       return answer.future();
     }
 
-    /** Ends the wait without a change, as when its time is over. Further calls have no effect. */
-    void release() {
+    /** Returns the reply that stays in memory while it waits. */
+    HttpReply sharedReply() {
+      return topic.latest.reply();
+    }
+
+    /** Ends the wait of a client that has gone. */
+    void cancel() {
       if (leave()) {
+        answer.fail(Exchange.error(Code.CANCELLED, "the client has gone"));
+      }
+    }
+
+    /** Ends the wait without a known change, as when its time is over. */
+    private void release() {
+      if (!leave()) {
+        return;
+      }
+      // The tail of a streamed result is read at its revision, which may be compacted by now.
+      if (mode == ReadMode.CONSISTENT || topic.latest.tail() != null) {
+        topic.readSource().map(this::withIndexAfterNewRead).onComplete(answer);
+      } else {
         answer.complete(withUnchangedIndex(topic.latest));
       }
+    }
+
+    private void onLeaderLost() {
+      if (mode == ReadMode.CONSISTENT || topic.source.needsLeader()) {
+        if (leave()) {
+          answer.fail(EtcdError.NO_LEADER.exception());
+        }
+      } else if (member.nowNs() - startNs >= LEADERLESS_NS) {
+        release(); // not earlier, since its client comes back at once
+      }
+    }
+
+    private Answer withIndexAfterNewRead(Answer result) {
+      boolean news = isNews(result, !result.hasContentOf(topic.latest));
+      return news ? withGreaterIndex(result) : withUnchangedIndex(result);
     }
 
     private Answer withUnchangedIndex(Answer result) {
@@ -191,9 +278,13 @@ final class BlockingQueries {
     }
 
     /** A delete may leave the index where it was; the revision is greater in any case. */
+    private Answer withGreaterIndex(Answer news) {
+      return news.index() > clientIndex ? news : news.withIndex(news.revision());
+    }
+
     private void deliver(Answer news) {
       if (leave()) {
-        answer.complete(news.index() > clientIndex ? news : news.withIndex(news.revision()));
+        answer.complete(withGreaterIndex(news));
       }
     }
 
@@ -202,6 +293,7 @@ final class BlockingQueries {
       if (!topic.remove(this)) {
         return false;
       }
+      relyingOnLeader.remove(this);
       waitingOnAllLoops.decrementAndGet();
       cancelTimeout.run();
       return true;
@@ -209,7 +301,7 @@ final class BlockingQueries {
   }
 
   private final class Topic implements Subscriber {
-    private final String key;
+    private final TopicKey key;
     private final Source source;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
     private final Runnable unsubscribe;
@@ -224,7 +316,7 @@ final class BlockingQueries {
     /** Whether a change was reported after the current read began. */
     private boolean reportedMeanwhile;
 
-    Topic(String key, Source source, Answer first) {
+    Topic(TopicKey key, Source source, Answer first) {
       this.key = key;
       this.source = source;
       this.latest = first;
@@ -269,10 +361,13 @@ final class BlockingQueries {
       state = State.READING;
       reportedMeanwhile = false;
       long startNs = member.nowNs();
-      Future.succeededFuture(source)
-          .compose(Source::read)
+      readSource()
           .onSuccess(result -> onRead(result, member.nowNs() - startNs))
           .onFailure(cause -> releaseAll()); // the next request meets the error, if it lasts
+    }
+
+    Future<Answer> readSource() {
+      return Future.succeededFuture(source).compose(Source::read);
     }
 
     private void onRead(Answer result, long tookNs) {
@@ -298,7 +393,7 @@ final class BlockingQueries {
 
     private void publish(Answer result) {
       boolean contentChanged = !result.hasContentOf(latest);
-      latest = result;
+      latest = contentChanged ? result : result.sharingReplyOf(latest);
       List<Waiter> due =
           waiters.stream().filter(waiter -> waiter.isNews(result, contentChanged)).toList();
       due.forEach(waiter -> waiter.deliver(result));

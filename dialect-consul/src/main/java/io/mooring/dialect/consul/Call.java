@@ -89,6 +89,12 @@ record Call(Exchange exchange, ConsulSettings settings, String rest) {
     }
   }
 
+  /** Returns the index of the result that the client has; 0 for none. */
+  long clientIndex() {
+    long index = unsigned("index");
+    return index < 0 ? Long.MAX_VALUE : index; // no revision reaches the upper half of its range
+  }
+
   ReadMode mode() {
     if (has("stale")) {
       return ReadMode.STALE;

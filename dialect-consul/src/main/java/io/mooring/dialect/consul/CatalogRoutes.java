@@ -1,7 +1,5 @@
 package io.mooring.dialect.consul;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
@@ -11,28 +9,25 @@ import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.FoldedNames;
 import io.mooring.dialect.RegistryAccess;
-import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
-import io.vertx.core.json.Json;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -48,11 +43,6 @@ final class CatalogRoutes {
 
   private static final String ANY_STATE = "any";
   private static final Set<String> STATES = Set.of(ANY_STATE, "passing", "warning", "critical");
-
-  /** Go's watches compare whole answers, so the order is stable. */
-  private static final Comparator<ServiceEntry> BY_NODE_AND_ID =
-      Comparator.comparing((ServiceEntry entry) -> entry.node().name())
-          .thenComparing(entry -> entry.service().id());
 
   /** What all loops of a member share. */
   static final class Caches {
@@ -85,12 +75,19 @@ final class CatalogRoutes {
   private final DialectLoop loop;
   private final IndexedReads indexed;
   private final Caches caches;
+  private final JsonParts json;
 
-  CatalogRoutes(RegistryAccess registry, DialectLoop loop, IndexedReads indexed, Caches caches) {
+  CatalogRoutes(
+      RegistryAccess registry,
+      DialectLoop loop,
+      IndexedReads indexed,
+      Caches caches,
+      JsonParts json) {
     this.registry = registry;
     this.loop = loop;
     this.indexed = indexed;
     this.caches = caches;
+    this.json = json;
   }
 
   void addTo(ConsulApi api) {
@@ -100,8 +97,8 @@ final class CatalogRoutes {
     api.add("GET", "health/state/", this::checksInState);
     api.add("GET", "catalog/services", this::serviceNames);
     api.add("GET", "catalog/nodes", this::nodes);
-    api.add("GET", "catalog/node/", call -> servicesOfNode(call, CatalogRoutes::mapById));
-    api.add("GET", "catalog/node-services/", call -> servicesOfNode(call, JsonArray::new));
+    api.add("GET", "catalog/node/", call -> servicesOfNode(call, this::asMap));
+    api.add("GET", "catalog/node-services/", call -> servicesOfNode(call, this::asList));
     api.add("GET", "health/node/", this::checksOfNode);
   }
 
@@ -153,56 +150,56 @@ final class CatalogRoutes {
   }
 
   /** Returns a field with the tags of all selected instances; nothing if none is selected. */
-  private static byte[] encodeNameAndTags(String name, List<ServiceEntry> entries, Shape shape) {
-    List<ServiceEntry> selected =
-        entries.stream().filter(entry -> shape.of(entry).findAny().isPresent()).toList();
-    if (selected.isEmpty()) {
-      return new byte[0];
+  private byte[] encodeNameAndTags(String name, Stream<ServiceEntry> entries, Shape shape) {
+    Set<String> tags = new TreeSet<>();
+    boolean anySelected = false;
+    for (Iterator<ServiceEntry> all = entries.iterator(); all.hasNext(); ) {
+      ServiceEntry entry = all.next();
+      if (shape.of(entry).findAny().isPresent()) {
+        anySelected = true;
+        tags.addAll(entry.service().tags());
+      }
     }
-    List<String> tags =
-        selected.stream()
-            .flatMap(entry -> entry.service().tags().stream())
-            .distinct()
-            .sorted()
-            .toList();
     String decodedName = name.replace("%2F", "/").replace("%25", "%");
-    return (Json.encode(decodedName) + ":" + Json.encode(tags)).getBytes(UTF_8);
+    return anySelected ? json.oneField(decodedName, List.copyOf(tags)) : new byte[0];
   }
 
   // Nodes, which exist only by their services.
 
   private Future<HttpReply> nodes(Call call) {
     Shape shape = selected(call, NODE);
-    return serveFromEntries(
+    return serveAllServices(
         call,
-        entries -> {
-          Map<String, JsonObject> nodes = new TreeMap<>();
-          entries
-              .flatMap(shape::of)
-              .forEach(node -> nodes.putIfAbsent(node.getString("Node"), node));
-          return HttpReply.json(200, new JsonArray(List.copyOf(nodes.values())));
+        (reading, all) -> {
+          Map<String, ListedInstance> firstByNode = new TreeMap<>();
+          listed(reading, all, call)
+              .forEach(one -> firstByNode.putIfAbsent(one.node().name(), one));
+          return JsonParts.array(List.of(encode(entries(reading, firstByNode.values()), shape)));
         });
   }
 
   /** An unknown node is 200 with {@code null}, as in Consul. */
-  private Future<HttpReply> servicesOfNode(Call call, Function<List<JsonObject>, Object> collect) {
+  private Future<HttpReply> servicesOfNode(
+      Call call, Function<Stream<JsonObject>, HttpReply> collect) {
     Shape shape = selected(call, SERVICE);
     return serveNode(
         call,
-        entries -> {
-          if (entries.isEmpty()) {
+        (reading, onNode) -> {
+          if (onNode.isEmpty()) {
             return HttpReply.json(200, null);
           }
-          Object services = collect.apply(entries.stream().flatMap(shape::of).toList());
-          return HttpReply.json(
-              200, JsonObject.of("Node", entries.get(0).nodeJson(), "Services", services));
+          byte[] node = json.oneField("Node", onNode.get(0).toEntry(reading).nodeJson());
+          HttpReply services = collect.apply(entries(reading, onNode).flatMap(shape::of));
+          return JsonParts.object(node, "Services", services);
         });
   }
 
-  private static JsonObject mapById(List<JsonObject> services) {
-    JsonObject byId = new JsonObject();
-    services.forEach(service -> byId.put(service.getString("ID"), service));
-    return byId;
+  private HttpReply asMap(Stream<JsonObject> services) {
+    return JsonParts.object(List.of(json.fieldsBy("ID", services)));
+  }
+
+  private HttpReply asList(Stream<JsonObject> services) {
+    return JsonParts.array(List.of(json.elements(services)));
   }
 
   private Future<HttpReply> checksOfNode(Call call) {
@@ -210,23 +207,28 @@ final class CatalogRoutes {
     Shape ofServices = selected(call, CHECKS);
     return serveNode(
         call,
-        entries -> {
-          byte[] nodeCheck = encode(entries.stream().limit(1).toList(), ofNode);
-          return JsonParts.array(List.of(nodeCheck, encode(entries, ofServices)));
+        (reading, onNode) -> {
+          byte[] nodeCheck = encode(entries(reading, onNode).limit(1), ofNode);
+          return JsonParts.array(List.of(nodeCheck, encode(entries(reading, onNode), ofServices)));
         });
   }
 
-  private Future<HttpReply> serveNode(Call call, Function<List<ServiceEntry>, HttpReply> query) {
+  private Future<HttpReply> serveNode(
+      Call call, BiFunction<Reading, List<ListedInstance>, HttpReply> query) {
     String node = call.requiredRest("node name");
-    return serveFromEntries(
-        call, entries -> query.apply(entries.filter(it -> it.node().name().equals(node)).toList()));
+    return serveAllServices(
+        call,
+        (reading, all) ->
+            query.apply(
+                reading,
+                listed(reading, all, call).filter(one -> one.node().name().equals(node)).toList()));
   }
 
   // What the routes share.
 
   /** Encodes what one service adds to a reply. */
   private interface PartEncoder {
-    byte[] encode(String serviceName, List<ServiceEntry> entries);
+    byte[] encode(String serviceName, Stream<ServiceEntry> entries);
   }
 
   /** Serves a query over all services, of which only those that have changed are encoded again. */
@@ -245,14 +247,6 @@ final class CatalogRoutes {
           }
           return join.apply(parts);
         });
-  }
-
-  private Future<HttpReply> serveFromEntries(
-      Call call, Function<Stream<ServiceEntry>, HttpReply> query) {
-    return serveAllServices(
-        call,
-        (reading, all) ->
-            query.apply(all.stream().flatMap(one -> entries(reading, one, call).stream())));
   }
 
   /** Serves a query off the loop. Any change may alter it, so its index is the revision. */
@@ -275,20 +269,29 @@ final class CatalogRoutes {
     return read(call)
         .compose(
             reading -> {
-              // The view of the first reading must not stay on the heap while the request waits.
-              Supplier<Reading> refresher = registry.refresher(reading);
+              Supplier<Future<Reading>> reread = rereader(call, reading);
               String user = reading.permissions().toString();
               BlockingQueries.Source source =
-                  indexed.ofCatalogue(() -> query.apply(refresher.get()));
+                  indexed.ofCatalogue(() -> reread.get().compose(query));
               return query
                   .apply(reading)
                   .compose(first -> indexed.reply(call, user, first, source));
             });
   }
 
+  /** Returns how a query reads while it waits. That does not keep the first view on the heap. */
+  private Supplier<Future<Reading>> rereader(Call call, Reading first) {
+    if (call.mode() == ReadMode.CONSISTENT) {
+      return () -> registry.read(call.renewedRequester(), Consistency.LINEARIZABLE);
+    }
+    Supplier<Reading> refresher = registry.refresher(first);
+    return () -> Future.succeededFuture(refresher.get());
+  }
+
   private Future<Reading> read(Call call) {
     Requester requester = call.requester();
     if (call.mode() == ReadMode.CONSISTENT) {
+      indexed.requireLeader(call);
       return registry.read(requester, Consistency.LINEARIZABLE);
     }
     if (call.mode() == ReadMode.STALE || registry.leaderId() == 0) {
@@ -299,14 +302,20 @@ final class CatalogRoutes {
         .recover(cause -> registry.read(requester, Consistency.LOCAL));
   }
 
+  private static Stream<ListedInstance> listed(
+      Reading reading, Collection<List<Service>> all, Call call) {
+    String datacenter = call.settings().datacenter();
+    return all.stream()
+        .flatMap(services -> ListedInstance.allOf(services, reading, datacenter).stream());
+  }
+
   /** Returns the entries of the services that have one name. */
-  private static List<ServiceEntry> entries(Reading reading, List<Service> services, Call call) {
-    List<Named> visible = reading.instances(services);
-    boolean mixed = visible.stream().anyMatch(named -> !ConsulDetails.isConsuls(named.instance()));
-    return visible.stream()
-        .map(named -> ServiceEntry.of(named, call.settings().datacenter(), mixed))
-        .sorted(BY_NODE_AND_ID)
-        .toList();
+  private static Stream<ServiceEntry> entries(Reading reading, List<Service> services, Call call) {
+    return entries(reading, ListedInstance.allOf(services, reading, call.settings().datacenter()));
+  }
+
+  private static Stream<ServiceEntry> entries(Reading reading, Collection<ListedInstance> listed) {
+    return listed.stream().map(one -> one.toEntry(reading));
   }
 
   /** Narrows a shape down by the parameters of a request. It refuses a bad one at once. */
@@ -325,11 +334,7 @@ final class CatalogRoutes {
     };
   }
 
-  private static byte[] encode(List<ServiceEntry> entries, Shape shape) {
-    return entries.stream()
-        .flatMap(shape::of)
-        .map(JsonObject::encode)
-        .collect(Collectors.joining(","))
-        .getBytes(UTF_8);
+  private byte[] encode(Stream<ServiceEntry> entries, Shape shape) {
+    return json.elements(entries.flatMap(shape::of));
   }
 }

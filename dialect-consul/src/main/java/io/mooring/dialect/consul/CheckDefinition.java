@@ -1,5 +1,7 @@
 package io.mooring.dialect.consul;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
@@ -8,12 +10,14 @@ import io.mooring.catalogue.Probe;
 import io.mooring.dialect.consul.ConsulDetails.CheckLabel;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A check as a client sends it. */
@@ -44,6 +48,8 @@ record CheckDefinition(HealthCheck check, CheckLabel label) {
   private static final Pattern AGENT_HOST =
       Pattern.compile("^([a-z]+://)(?:localhost|127\\.0\\.0\\.1|\\[::1])?(?=[:/?]|$)");
 
+  private static final Pattern LOGIN = Pattern.compile("^(?<scheme>https?://)(?<login>[^/?#]*)@");
+
   /**
    * Reads a check that members run, or that its owner renews.
    *
@@ -63,7 +69,7 @@ record CheckDefinition(HealthCheck check, CheckLabel label) {
       throw Exchange.invalid("Invalid check: it needs either a TTL, or one of HTTP, TCP and GRPC");
     }
     long removalMs = removalMs(fields);
-    Probe probe = hasProbe ? valid(() -> probeOf(fields, atCaller(url, caller))) : null;
+    Probe probe = hasProbe ? valid(() -> probeOf(fields, escaped(url), caller)) : null;
     State state = fields.isSet("Status") ? parseState(fields.text("Status")) : State.PENDING;
     return new CheckDefinition(
         valid(() -> new HealthCheck(id, probe, ttlSeconds, 0, removalMs, state, "")),
@@ -107,19 +113,32 @@ record CheckDefinition(HealthCheck check, CheckLabel label) {
     return sentMs == 0 ? DEFAULT_REMOVAL_MS : Math.max(MIN_REMOVAL_MS, sentMs);
   }
 
-  /** Returns the URL of the probe; empty if there is none. */
+  /** Returns the URL of the probe; empty if there is none. Of several, Consul runs the first. */
   private static String urlOf(Fields fields) {
-    if (Stream.of("HTTP", "TCP", "GRPC").filter(fields::isSet).count() > 1) {
-      throw Exchange.invalid("Invalid check: it has more than one of HTTP, TCP and GRPC");
+    if (fields.isSet("HTTP")) {
+      return fields.text("HTTP");
+    }
+    if (fields.isSet("TCP")) {
+      return "tcp://" + fields.text("TCP");
     }
     if (fields.isSet("GRPC")) {
       String scheme = fields.isTrue("GRPCUseTLS") ? "grpcs" : "grpc";
       return scheme + "://" + fields.text("GRPC");
     }
-    if (fields.isSet("TCP")) {
-      return "tcp://" + fields.text("TCP");
+    return "";
+  }
+
+  /** Go's client escapes spaces and letters beyond ASCII in a path. */
+  private static String escaped(String url) {
+    StringBuilder ascii = new StringBuilder();
+    for (byte unit : url.getBytes(UTF_8)) {
+      if (unit < 0 || unit == ' ') {
+        ascii.append('%').append(HexFormat.of().withUpperCase().toHexDigits(unit));
+      } else {
+        ascii.append((char) unit);
+      }
     }
-    return fields.text("HTTP");
+    return ascii.toString();
   }
 
   /** In Consul a check of {@code localhost} runs on the host that has registered it. */
@@ -128,13 +147,16 @@ record CheckDefinition(HealthCheck check, CheckLabel label) {
     return AGENT_HOST.matcher(url).replaceFirst("$1" + Matcher.quoteReplacement(host));
   }
 
-  private static Probe probeOf(Fields fields, String url) {
+  private static Probe probeOf(Fields fields, String sentUrl, String caller) {
     long intervalMs = millis(fields, "Interval");
     long sentTimeoutMs = millis(fields, "Timeout");
     if (intervalMs == 0) {
       throw Exchange.invalid("Invalid check: Interval must be > 0 for HTTP, TCP or GRPC checks");
     }
     long timeoutMs = sentTimeoutMs == 0 ? DEFAULT_TIMEOUT_MS : sentTimeoutMs;
+    Map<String, String> headers = JsonFields.textMap(fields, "Header");
+    headers.keySet().removeIf("Connection"::equalsIgnoreCase); // each probe has its own
+    String url = atCaller(moveLoginToHeader(sentUrl, headers), caller);
     return new Probe(
         url,
         Math.max(MIN_INTERVAL_MS, intervalMs),
@@ -143,11 +165,27 @@ record CheckDefinition(HealthCheck check, CheckLabel label) {
         Math.max(1, JsonFields.count(fields, "FailuresBeforeCritical", Integer.MAX_VALUE)),
         new Probe.Options(
             fields.text("Method", "GET"),
-            JsonFields.textMap(fields, "Header"),
+            headers,
             fields.text("Body"),
             !fields.isTrue("DisableRedirects"),
             !fields.isTrue("TLSSkipVerify"),
             fields.text("TLSServerName")));
+  }
+
+  /** Returns a URL without its user and password, which become a header as in Go's client. */
+  private static String moveLoginToHeader(String url, Map<String, String> headers) {
+    Matcher login = LOGIN.matcher(url);
+    if (!login.find()) {
+      return url;
+    }
+    if (headers.keySet().stream().noneMatch("Authorization"::equalsIgnoreCase)) {
+      String sent = login.group("login");
+      String credentials = Exchange.decode(sent.contains(":") ? sent : sent + ":");
+      headers.put(
+          "Authorization",
+          "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8)));
+    }
+    return login.group("scheme") + url.substring(login.end());
   }
 
   String id() {

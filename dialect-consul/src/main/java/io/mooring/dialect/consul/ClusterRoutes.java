@@ -84,7 +84,14 @@ final class ClusterRoutes {
         .put("Addr", address.host())
         .put("Port", address.port())
         .put("Status", STATUS_ALIVE)
-        .put("Tags", tags);
+        .put("Tags", tags)
+        // The versions of Serf's protocols in that release, without which Orbitz's client fails.
+        .put("ProtocolMin", 1)
+        .put("ProtocolMax", 5)
+        .put("ProtocolCur", 2)
+        .put("DelegateMin", 2)
+        .put("DelegateMax", 5)
+        .put("DelegateCur", 4);
   }
 
   /** The agent is the caller's node. Go's client needs an object in each field of the result. */
@@ -97,6 +104,7 @@ final class ClusterRoutes {
             .put("Datacenter", node.datacenter())
             .put("NodeName", node.name())
             .put("NodeID", node.id())
+            .put("Revision", "")
             .put("Server", true)
             .put("Version", VERSION);
     return new JsonObject()

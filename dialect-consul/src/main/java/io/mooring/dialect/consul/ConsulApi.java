@@ -127,9 +127,18 @@ final class ConsulApi implements WebApi {
     return HttpReply.text(404, "Mooring does not have this part of Consul's API");
   }
 
+  /** Consul redirects these paths. A 404 would tell a client that there are no keys. */
+  @Override
+  public String routedPath(String rawPath) {
+    String path = rawPath.startsWith(ROOT + "/") ? rawPath.replaceFirst("^/v1/+", ROOT) : rawPath;
+    return path.equals(ROOT + "kv") ? path + "/" : path;
+  }
+
+  /** It has the words of older and of newer servers. OpenTofu looks for the latter. */
   @Override
   public WireError tooLarge(int maxBytes) {
-    return new TransportError(Code.OUT_OF_RANGE, "Value exceeds " + maxBytes + " byte limit");
+    return new TransportError(
+        Code.OUT_OF_RANGE, "Value exceeds " + maxBytes + " byte limit: request body too large");
   }
 
   /** Clients match some of these texts, and repeat a request after 429 and 500. */

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ record ConsulDetails(
     String name,
     String id,
     String address,
+    Map<String, TaggedAddress> taggedAddresses,
     List<String> tags,
     @Nullable Weights weights,
     boolean tagOverride,
@@ -46,6 +48,27 @@ record ConsulDetails(
       Set.of("", false, new JsonArray(), new JsonObject());
 
   record Node(String name, String address) {}
+
+  /** A further address, which only clients interpret. Kratos keeps its endpoints in these. */
+  record TaggedAddress(String address, int port) {
+
+    static Map<String, TaggedAddress> allOf(Fields byTag) {
+      Map<String, TaggedAddress> all = new TreeMap<>();
+      for (String tag : byTag.json().fieldNames()) {
+        Fields one = byTag.object(tag);
+        int port = JsonFields.count(one, "Port", ServiceDefinition.MAX_PORT);
+        all.put(tag, new TaggedAddress(one.text("Address"), port));
+      }
+      return all;
+    }
+
+    static JsonObject toJson(Map<String, TaggedAddress> byTag) {
+      JsonObject json = new JsonObject();
+      byTag.forEach(
+          (tag, one) -> json.put(tag, JsonObject.of("Address", one.address, "Port", one.port)));
+      return json;
+    }
+  }
 
   /** The weights of an instance while its checks pass, and while one warns. */
   record Weights(int passing, int warning) {
@@ -95,6 +118,7 @@ record ConsulDetails(
         fields.text("name"),
         fields.text("id"),
         fields.text("address"),
+        TaggedAddress.allOf(fields.object("taggedAddresses")),
         fields.texts("tags"),
         parseWeights(fields.object("weights")),
         fields.isTrue("tagOverride"),
@@ -127,13 +151,33 @@ record ConsulDetails(
     Map<String, CheckLabel> all = new HashMap<>(labels);
     all.putAll(more);
     return new ConsulDetails(
-        node, name, id, address, tags, weights, tagOverride, addedMeta, all, maintenance);
+        node,
+        name,
+        id,
+        address,
+        taggedAddresses,
+        tags,
+        weights,
+        tagOverride,
+        addedMeta,
+        all,
+        maintenance);
   }
 
   /** Returns these details with a reason for maintenance; an empty one ends it. */
   ConsulDetails withMaintenance(String reason) {
     return new ConsulDetails(
-        node, name, id, address, tags, weights, tagOverride, addedMeta, labels, reason);
+        node,
+        name,
+        id,
+        address,
+        taggedAddresses,
+        tags,
+        weights,
+        tagOverride,
+        addedMeta,
+        labels,
+        reason);
   }
 
   /** Stores these in a draft that has its checks, and sets the status that follows from them. */
@@ -151,6 +195,7 @@ record ConsulDetails(
             .put("name", name)
             .put("id", id)
             .put("address", address)
+            .put("taggedAddresses", TaggedAddress.toJson(taggedAddresses))
             .put("tags", new JsonArray(tags))
             .put("weights", weights == null ? new JsonObject() : weights.toJson())
             .put("tagOverride", tagOverride)

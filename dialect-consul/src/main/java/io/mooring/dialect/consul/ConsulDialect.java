@@ -15,7 +15,11 @@ public final class ConsulDialect implements Dialect {
 
   /** What all loops of a member share. */
   private record Shared(
-      ConsulSettings settings, CatalogRoutes.Caches caches, AtomicInteger waitingQueries) {}
+      ConsulSettings settings,
+      CatalogRoutes.Caches caches,
+      JsonParts json,
+      AgentTable agents,
+      AtomicInteger waitingQueries) {}
 
   @Override
   public String name() {
@@ -36,27 +40,34 @@ public final class ConsulDialect implements Dialect {
         new Shared(
             ConsulSettings.of(flags),
             new CatalogRoutes.Caches(flags.budget()),
+            new JsonParts(flags.budget()),
+            new AgentTable(),
             new AtomicInteger());
     return (registry, loop) -> createApi(registry, loop, shared);
   }
 
   private static WebApi createApi(RegistryAccess registry, DialectLoop loop, Shared shared) {
     IndexedReads indexed = new IndexedReads(registry, loop, shared.waitingQueries());
-    AgentIndex agents = new AgentIndex(registry, loop);
+    AgentIndex agents = new AgentIndex(registry, loop, shared.agents());
     KvWriter kv = new KvWriter(registry.store().transactions());
     Sessions sessions = new Sessions(registry, kv);
 
     ConsulApi api = new ConsulApi(registry, shared.settings());
     new ClusterRoutes(registry).addTo(api);
-    new CatalogRoutes(registry, loop, indexed, shared.caches()).addTo(api);
-    new AgentReads(registry, loop, agents).addTo(api);
-    new AgentWrites(registry, agents).addTo(api);
-    new KvRoutes(registry.store(), loop, indexed, kv).addTo(api);
+    new CatalogRoutes(registry, loop, indexed, shared.caches(), shared.json()).addTo(api);
+    new AgentReads(registry, loop, agents, shared.json()).addTo(api);
+    AgentWrites writes = new AgentWrites(registry, agents);
+    writes.addTo(api);
+    new CatalogWrites(registry, loop, agents, writes).addTo(api);
+    new KvRoutes(registry, indexed, kv).addTo(api);
+    new TxnRoute(registry.store(), indexed).addTo(api);
     new SessionRoutes(registry.store(), indexed, sessions).addTo(api);
 
     if (loop.isFirst()) {
       loop.whileLeading(DUTY_PERIOD_NS, new SessionSweeper(loop, registry.store(), sessions));
-      loop.whileLeading(DUTY_PERIOD_NS, new DirectWrites(loop, registry));
+      OrphanCollector orphans = new OrphanCollector(loop, registry.store(), sessions);
+      loop.whileLeading(DUTY_PERIOD_NS, orphans);
+      loop.whileLeading(DUTY_PERIOD_NS, new DirectWrites(loop, registry, orphans));
     }
     return api;
   }

@@ -7,6 +7,7 @@ import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.dialect.DialectLoop;
@@ -24,8 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Raises the indexes of the KV for writes through etcd's API, such as those of the console. It
- * watches all values, and adds the {@link IndexMarks} that Consul's routes would have written.
- * Confined to its loop.
+ * watches all values, and adds the {@link IndexMarks} that Consul's routes would have written. It
+ * tells the {@link OrphanCollector} of deletes through any API. Confined to its loop.
  */
 final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
 
@@ -45,6 +46,7 @@ final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
   private final RegistryAccess registry;
   private final StoreAccess store;
   private final Transactions transactions;
+  private final OrphanCollector orphans;
 
   /** Writes through any API, oldest first, that are not known to have their marks. */
   private final Set<Write> pending = new LinkedHashSet<>();
@@ -53,11 +55,12 @@ final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
   private boolean onDuty;
   private boolean marking;
 
-  DirectWrites(DialectLoop loop, RegistryAccess registry) {
+  DirectWrites(DialectLoop loop, RegistryAccess registry, OrphanCollector orphans) {
     this.loop = loop;
     this.registry = registry;
     this.store = registry.store();
     this.transactions = store.transactions();
+    this.orphans = orphans;
   }
 
   @Override
@@ -79,6 +82,8 @@ final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
             opened -> {
               if (opened.failed() || !onDuty) {
                 closeWatches();
+              } else {
+                orphans.scanAll();
               }
             });
   }
@@ -122,6 +127,9 @@ final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
       if (OwnKeys.isValue(change.key())) {
         String directory = OwnKeys.directoryOf(change.key());
         pending.add(new Write(change.revision(), directory, change.deleted()));
+      } else if (change.key().equals(OwnKeys.anchorOf(Namespace.ofKey(change.key())))
+          && change.deleted()) {
+        orphans.onAnchorDeleted();
       }
     }
     loop.execute(this::markNext);
@@ -148,6 +156,9 @@ final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
   private void onMarked(Write write) {
     boolean wasFull = isFull();
     pending.remove(write);
+    if (write.deleted()) {
+      orphans.onValuesDeleted();
+    }
     if (wasFull && !isFull()) {
       List.copyOf(watches).forEach(KeyWatch::resume);
     }
@@ -176,12 +187,14 @@ final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
             .put(OwnKeys.LAST_DIRECT_WRITE, JsonObject.of(REVISION, write.revision()).encode());
     // A store that has been emptied meanwhile stays empty.
     Transaction unlessEmptied = new Transaction();
+    Requester root = store.root();
     if (write.deleted()) {
+      root = root.onReserve();
       marks.nested(IndexMarks.forPastDeleteIn(write.directory()));
       unlessEmptied.ifAbsent(Keys.key(OwnKeys.LAST_WRITE));
     } else {
       unlessEmptied.ifAbsent(Keys.prefix(write.directory()));
     }
-    return transactions.commit(store.root(), unlessEmptied.otherwise(marks));
+    return transactions.commit(root, unlessEmptied.otherwise(marks));
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.dialect.consul;
 
 import com.google.re2j.PatternSyntaxException;
 import io.mooring.api.error.EtcdException;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
@@ -26,7 +27,6 @@ import java.util.regex.Pattern;
  */
 final class Filter {
 
-  private static final int MAX_CHARS = 4_096;
   private static final int MAX_DEPTH = 32;
 
   /** Bounds the program of a regular expression, which repeats what is counted. */
@@ -64,8 +64,8 @@ final class Filter {
     if (text.isBlank()) {
       return any -> true;
     }
-    if (text.length() > MAX_CHARS) {
-      throw refuse("it has more than " + MAX_CHARS + " characters");
+    if (text.length() > DialectLimits.CONSUL_FILTER_CHARS) {
+      throw refuse("it has more than " + DialectLimits.CONSUL_FILTER_CHARS + " characters");
     }
     Filter parser = new Filter(text, sample);
     Predicate<JsonObject> test = parser.expression(0);

@@ -1,5 +1,7 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
@@ -69,12 +71,22 @@ final class IndexedReads {
   }
 
   /**
+   * Throws if a request needs the leader, and this member has lost it. {@code consul lock} repeats
+   * a failed read several times before it stops its child, so each must fail at once.
+   */
+  void requireLeader(Call call) {
+    if (call.mode() != ReadMode.STALE && blocking.hasLostLeader()) {
+      throw EtcdError.NO_LEADER.exception();
+    }
+  }
+
+  /**
    * Replies with a first answer, unless the client has that already and wants to wait.
    *
    * @param user tells apart the callers who may see different results
    */
   Future<HttpReply> reply(Call call, String user, Answer first, Source source) {
-    long index = clientIndex(call);
+    long index = call.clientIndex();
     long waitNs = waitNs(call);
     if (!blocking.mustWait(index, first)) {
       return Future.succeededFuture(toReply(first));
@@ -82,15 +94,15 @@ final class IndexedReads {
     // The keys that a source watches may depend on whether anything was found.
     String topic = JsonArray.of(call.selector(), user, first.reply().status()).encode();
     BlockingQueries.Waiter waiter =
-        blocking.add(new BlockingQueries.Request(topic, index, waitNs), first, source);
-    call.exchange().hold(waiter::release);
+        blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
+    try {
+      call.exchange().retain(waiter.sharedReply());
+    } catch (EtcdException noMemory) {
+      waiter.cancel();
+      throw noMemory;
+    }
+    call.exchange().hold(waiter::cancel);
     return waiter.answer().map(this::toReply);
-  }
-
-  /** An index has no sign, and no revision reaches the upper half of its range. */
-  private static long clientIndex(Call call) {
-    long index = call.unsigned("index");
-    return index < 0 ? Long.MAX_VALUE : index;
   }
 
   private long waitNs(Call call) {
@@ -107,7 +119,7 @@ final class IndexedReads {
   private HttpReply toReply(Answer answer) {
     long leaderlessMs = TimeUnit.NANOSECONDS.toMillis(registry.leaderlessNs());
     return answer
-        .reply()
+        .toReply()
         .with("X-Consul-Index", Long.toString(Math.max(1, answer.index())))
         .with("X-Consul-KnownLeader", Boolean.toString(registry.leaderId() != 0))
         .with("X-Consul-LastContact", Long.toString(leaderlessMs));
@@ -136,6 +148,11 @@ final class IndexedReads {
     }
 
     @Override
+    public long leaderlessNs() {
+      return registry.leaderlessNs();
+    }
+
+    @Override
     public int maxWaiting() {
       return registry.maxWaiting();
     }
@@ -155,6 +172,11 @@ final class IndexedReads {
 
     @Override
     public boolean hasExactIndex() {
+      return false;
+    }
+
+    @Override
+    public boolean needsLeader() {
       return false;
     }
 
@@ -191,6 +213,11 @@ final class IndexedReads {
 
     @Override
     public boolean hasExactIndex() {
+      return true;
+    }
+
+    @Override
+    public boolean needsLeader() {
       return true;
     }
 

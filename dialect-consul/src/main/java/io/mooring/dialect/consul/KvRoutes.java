@@ -4,44 +4,41 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
-import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.DialectLimits;
+import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.dialect.consul.KvReader.Content;
-import io.mooring.dialect.consul.KvReader.Listing;
 import io.mooring.dialect.consul.KvReader.Pair;
+import io.mooring.dialect.consul.KvReader.Query;
 import io.mooring.dialect.consul.KvReader.Scope;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.math.BigInteger;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The routes below {@code kv}. A caller needs the permission for the keys of the values. */
 final class KvRoutes {
 
-  private static final int MAX_VALUE_BYTES = 512 << 10;
-
   private final StoreAccess store;
-  private final DialectLoop loop;
   private final IndexedReads indexed;
   private final KvReader reader;
   private final KvWriter writer;
 
-  KvRoutes(StoreAccess store, DialectLoop loop, IndexedReads indexed, KvWriter writer) {
-    this.store = store;
-    this.loop = loop;
+  KvRoutes(RegistryAccess registry, IndexedReads indexed, KvWriter writer) {
+    this.store = registry.store();
     this.indexed = indexed;
-    this.reader = new KvReader(store.transactions());
+    this.reader = new KvReader(registry);
     this.writer = writer;
   }
 
   void addTo(ConsulApi api) {
     api.add("GET", "kv/", this::get);
-    api.add("PUT", "kv/", this::put).body(MAX_VALUE_BYTES);
+    api.add("PUT", "kv/", this::put).body(DialectLimits.CONSUL_VALUE_BYTES);
     api.add("DELETE", "kv/", this::delete);
   }
 
@@ -63,58 +60,56 @@ final class KvRoutes {
 
   private Future<HttpReply> get(Call call) {
     Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
+    Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
+    Query query = new Query(scope, content, call.mode().ofStore(), call.clientIndex());
+    indexed.requireLeader(call);
     return store
         .user(call.requester())
         .compose(
             user ->
-                read(call.requester(), call, scope)
+                read(call.requester(), call, query)
                     .compose(
-                        first -> indexed.reply(call, user, first, source(call, scope, first))));
+                        first -> indexed.reply(call, user, first, source(call, query, first))));
   }
 
   /** Spring waits for its prefixes in turn, so any write must end the wait for an unused one. */
-  private BlockingQueries.Source source(Call call, Scope scope, Answer first) {
-    boolean unusedPrefix = scope.isPrefix() && first.reply().status() == 404;
-    Keys watched = unusedPrefix ? Keys.key(OwnKeys.LAST_WRITE) : scope.keys();
-    return indexed.ofKeys(watched, () -> read(call.renewedRequester(), call, scope));
+  private BlockingQueries.Source source(Call call, Query query, Answer first) {
+    boolean unusedPrefix = query.scope().isPrefix() && first.reply().status() == 404;
+    Keys watched = unusedPrefix ? Keys.key(OwnKeys.LAST_WRITE) : query.scope().keys();
+    // A topic reads for many clients, and notices a delete by its result.
+    return indexed.ofKeys(
+        watched, () -> read(call.renewedRequester(), call, query.withoutClientIndex()));
   }
 
-  private Future<Answer> read(Requester requester, Call call, Scope scope) {
-    Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
+  /** A page is encoded in the turn in which it is parsed, so that no queue holds parsed pages. */
+  private Future<Answer> read(Requester requester, Call call, Query query) {
     return store
-        .requireRead(requester, scope.keys())
-        .compose(
-            allowed -> reader.list(store.asRoot(requester), scope, content, call.mode().ofStore()))
-        .compose(found -> loop.offLoop(() -> answer(call, scope, found)));
+        .requireRead(requester, query.scope().keys())
+        .compose(allowed -> reader.list(store.asRoot(requester), query))
+        .map(found -> encode(call, query.scope(), found));
   }
 
-  private static Answer answer(Call call, Scope scope, Listing found) {
-    return new Answer(encode(call, scope, found.pairs()), found.index(), found.revision());
-  }
-
-  private static HttpReply encode(Call call, Scope scope, List<Pair> pairs) {
+  private static Answer encode(Call call, Scope scope, Listing<Pair> found) {
     String root = OwnKeys.valuesOf(call.namespace());
     boolean listsAllNames = call.has("keys") && scope.key().equals(root);
-    if (pairs.isEmpty() && !listsAllNames) {
-      return HttpReply.empty(404);
+    if (found.keyCount() == 0 && !listsAllNames) {
+      return found.answer(HttpReply.empty(404));
     }
     if (call.has("keys")) {
-      List<String> names =
-          pairs.stream()
-              .map(pair -> upToSeparator(pair.value().key(), scope, call.text("separator")))
-              .map(key -> key.substring(root.length()))
-              .distinct()
-              .toList();
-      return HttpReply.json(200, new JsonArray(names));
+      String separator = call.text("separator");
+      Function<Pair, String> nameOf =
+          pair -> upToSeparator(pair.value().key(), scope, separator).substring(root.length());
+      return found.withPages(distinctNames(found.first(), nameOf, null)).asArray();
     }
     if (call.has("raw") && !scope.isPrefix()) {
+      byte[] value = found.first().items().get(0).value().value().toByteArray();
       // A browser must not run a value as a page of this site.
-      return HttpReply.of(200, "text/plain", List.of(pairs.get(0).value().value().toByteArray()))
-          .with("X-Content-Type-Options", "nosniff")
-          .with("Content-Security-Policy", "sandbox");
+      return found.answer(
+          HttpReply.of(200, "text/plain", List.of(value))
+              .with("X-Content-Type-Options", "nosniff")
+              .with("Content-Security-Policy", "sandbox"));
     }
-    return HttpReply.json(
-        200, new JsonArray(pairs.stream().map(pair -> toJson(pair, root)).toList()));
+    return found.map(pairs -> pairs.stream().map(pair -> toJson(pair, root)).toList()).asArray();
   }
 
   /** Cuts a key after the first separator that follows the prefix. */
@@ -123,7 +118,21 @@ final class KvRoutes {
     return at < 0 ? key : key.substring(0, at + separator.length());
   }
 
-  private static JsonObject toJson(Pair pair, String root) {
+  /** Keys with the same name follow each other, also from one page to the next. */
+  private static Page<String> distinctNames(
+      Page<Pair> page, Function<Pair, String> nameOf, @Nullable String previous) {
+    List<String> names =
+        page.items().stream()
+            .map(nameOf)
+            .filter(name -> !name.equals(previous))
+            .distinct()
+            .toList();
+    String last = names.isEmpty() ? previous : names.get(names.size() - 1);
+    return page.replace(names, next -> distinctNames(next, nameOf, last));
+  }
+
+  /** Returns a pair as Consul's readers get it, with its key below the root of its namespace. */
+  static JsonObject toJson(Pair pair, String root) {
     byte[] value = pair.value().value().toByteArray();
     JsonObject json =
         new JsonObject()
@@ -185,6 +194,7 @@ final class KvRoutes {
   /** A condition that fails is 200 with {@code false}, as in Consul. */
   private Future<HttpReply> write(
       Call call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
+    indexed.requireLeader(call);
     return store
         .requireWrite(call.requester(), scope.keys())
         .compose(allowed -> asRoot.apply(store.asRoot(call.requester())))

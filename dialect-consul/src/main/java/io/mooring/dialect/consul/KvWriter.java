@@ -12,6 +12,7 @@ import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
@@ -19,7 +20,8 @@ import java.util.function.Function;
  * Writes, locks and deletes values of the KV, together with their {@link OwnKeys}. A result of
  * false means that a condition of the caller does not hold. Confined to its loop.
  *
- * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder.
+ * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder. What deletes a
+ * key or frees a lock draws on the reserve of a full store, since it also writes marks.
  */
 final class KvWriter {
 
@@ -55,26 +57,23 @@ final class KvWriter {
   Future<Boolean> acquire(Requester root, Put put, String sessionId) {
     String key = put.key();
     KeyReads reads = new KeyReads(key);
-    Read delay = Read.key(OwnKeys.delay(key));
-    Read alive = Read.key(OwnKeys.alive(sessionId));
+    LockReads lock = new LockReads(key, sessionId);
+    List<Read> all = new ArrayList<>(List.of(reads.value, reads.meta));
+    all.addAll(lock.all());
     return transactions.update(
         root,
         SUBJECT,
-        List.of(reads.value, reads.meta, delay, alive),
+        all,
         found -> {
-          if (!found.one(alive).exists()) {
-            throw Exchange.error(Code.INTERNAL, "invalid session \"" + sessionId + "\"");
+          if (!lock.hasValidSession(found)) {
+            throw Exchange.error(Code.INTERNAL, lock.invalidSessionText());
           }
           Current current = reads.in(found);
-          boolean holdsAlready = current.meta.session().equals(sessionId);
-          if (!holdsAlready && (current.meta.isLocked() || found.one(delay).exists())) {
+          if (!lock.isAvailable(found, current.meta)) {
             return Decision.done(false);
           }
           Transaction locking =
-              new Transaction()
-                  .ifUnchanged(found.one(alive))
-                  .ifUnchanged(found.one(delay))
-                  .touch(OwnKeys.held(sessionId, key));
+              lock.ifUnchanged(new Transaction(), found).touch(OwnKeys.held(sessionId, key));
           return write(current, put, current.meta.lockedBy(sessionId), locking);
         });
   }
@@ -82,7 +81,7 @@ final class KvWriter {
   /** Writes and unlocks, if the session holds the key. No lock delay follows. */
   Future<Boolean> release(Requester root, Put put, String sessionId) {
     return update(
-        root,
+        root.onReserve(),
         put.key(),
         current -> {
           if (!current.meta.session().equals(sessionId)) {
@@ -102,7 +101,15 @@ final class KvWriter {
       return Decision.done(true);
     }
     transaction.ifUnchanged(current.metaKey).put(put.key(), put.value());
-    return Decision.commit(meta.writeTo(transaction, put.key()).touch(OwnKeys.LAST_WRITE), true);
+    if (current.value.exists() && meta.equals(current.meta)) {
+      // The meta keeps its revision, so that plain puts do not fail each other's condition. It is
+      // written only if the value has been deleted through etcd's API meanwhile.
+      Transaction ifDeleted = new Transaction().ifAbsent(Keys.key(put.key()));
+      transaction.nested(meta.writeTo(ifDeleted, put.key()));
+    } else {
+      meta.writeTo(transaction, put.key());
+    }
+    return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
   }
 
   /** Deletes a key. As in Consul, that succeeds for an absent one. */
@@ -119,7 +126,7 @@ final class KvWriter {
     Transaction unlessAbsent =
         new Transaction().ifAbsent(Keys.key(key)).otherwise(new Transaction().nested(deletion));
     return transactions
-        .commit(root, unlessAbsent)
+        .commit(root.onReserve(), unlessAbsent)
         .map(result -> result.succeeded() || result.nestedSucceeded());
   }
 
@@ -132,7 +139,7 @@ final class KvWriter {
         new Transaction().delete(Keys.prefix(prefix)).delete(Keys.prefix(OwnKeys.meta(prefix)));
     IndexMarks.markEmptied(deletion, prefix).touch(OwnKeys.LAST_WRITE);
     Transaction unlessAbsent = new Transaction().ifAbsent(Keys.prefix(prefix)).otherwise(deletion);
-    return transactions.commit(root, unlessAbsent).map(true);
+    return transactions.commit(root.onReserve(), unlessAbsent).map(true);
   }
 
   /**
@@ -142,7 +149,7 @@ final class KvWriter {
    */
   Future<Boolean> abandon(Requester root, String key, Session session, long delayLeaseId) {
     return update(
-        root,
+        root.onReserve(),
         key,
         current -> {
           if (!current.meta.session().equals(session.id())) {

@@ -20,7 +20,10 @@ import io.mooring.catalogue.Namespace;
  *   last-session        a mark: its revision is the index of all sessions
  * </pre>
  *
- * Only root may use these, so transactions run as root, after the route has checked the caller's
+ * A namespace other than the default gets {@code ROOT/mooring/consul/anchor} with its first
+ * session. Its sessions end when that is deleted, as it is together with the namespace.
+ *
+ * <p>Only root may use these, so transactions run as root, after the route has checked the caller's
  * permission for the values. Members of earlier releases read and write them, too.
  */
 final class OwnKeys {
@@ -74,6 +77,10 @@ final class OwnKeys {
 
   static String alive(String sessionId) {
     return ALIVE + sessionId;
+  }
+
+  static String anchorOf(Namespace namespace) {
+    return namespace.root() + OWN + "anchor";
   }
 
   static String unguardedLease(long leaseId) {

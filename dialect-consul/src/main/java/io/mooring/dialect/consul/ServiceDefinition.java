@@ -4,8 +4,10 @@ import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.dialect.consul.ConsulDetails.CheckLabel;
 import io.mooring.dialect.consul.ConsulDetails.Node;
+import io.mooring.dialect.consul.ConsulDetails.TaggedAddress;
 import io.mooring.dialect.consul.ConsulDetails.Weights;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
@@ -29,8 +31,7 @@ record ServiceDefinition(
     Map<String, String> metadata,
     List<CheckDefinition> checks) {
 
-  private static final int MAX_NAME_CHARS = 255;
-  private static final int MAX_PORT = 65_535;
+  static final int MAX_PORT = 65_535;
   private static final int MAX_WEIGHT = 65_535;
   private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::", "[::]");
 
@@ -87,10 +88,10 @@ record ServiceDefinition(
     String id = service.text("ID", name);
     String address = service.text("Address");
     int longestName = Math.max(name.length(), id.length() + node.name().length());
-    if (name.isEmpty() || longestName > MAX_NAME_CHARS) {
+    if (name.isEmpty() || longestName > DialectLimits.CONSUL_NAME_CHARS) {
       throw Exchange.invalid(
           "Missing service name, or a name or an id of more than "
-              + MAX_NAME_CHARS
+              + DialectLimits.CONSUL_NAME_CHARS
               + " characters");
     }
     if (WILDCARD_ADDRESSES.contains(address)) {
@@ -107,7 +108,17 @@ record ServiceDefinition(
     boolean tagOverride = service.isTrue("EnableTagOverride");
     ConsulDetails details =
         new ConsulDetails(
-            node, name, id, address, tags, weights, tagOverride, addedMeta, labels, "");
+            node,
+            name,
+            id,
+            address,
+            TaggedAddress.allOf(service.object("TaggedAddresses")),
+            tags,
+            weights,
+            tagOverride,
+            addedMeta,
+            labels,
+            "");
 
     String scheme = "true".equals(metadata.get("secure")) ? "https" : "http"; // as Spring has it
     String host = address.isEmpty() ? node.address() : address;

@@ -10,7 +10,9 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.consul.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.ConsulDetails.TaggedAddress;
 import io.mooring.dialect.consul.ConsulDetails.Weights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -65,6 +68,7 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
       String name,
       String address,
       int port,
+      Map<String, TaggedAddress> taggedAddresses,
       List<String> tags,
       Map<String, String> meta,
       Weights weights,
@@ -72,7 +76,11 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
 
     /** The service of a check that belongs to a node. */
     static final Service NONE =
-        new Service("", "", "", 0, List.of(), Map.of(), Weights.DEFAULT, false);
+        new Service("", "", "", 0, Map.of(), List.of(), Map.of(), Weights.DEFAULT, false);
+
+    Service withWeights(Weights other) {
+      return new Service(id, name, address, port, taggedAddresses, tags, meta, other, tagOverride);
+    }
   }
 
   /**
@@ -89,20 +97,17 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
 
   // From the catalogue.
 
-  /**
-   * Converts an instance.
-   *
-   * @param mixed whether its service has instances of other protocols, whose default weight is 100
-   */
-  static ServiceEntry of(Named named, String datacenter, boolean mixed) {
+  /** Converts an instance, with the weights that it has registered or that an operator has set. */
+  static ServiceEntry of(Named named, Reading reading, String datacenter) {
     Instance instance = named.instance();
+    String drainReason = reading.drainReason(instance);
     if (ConsulDetails.isConsuls(instance)) {
-      return ofConsul(instance, datacenter, mixed);
+      return ofConsul(instance, datacenter, drainReason);
     }
-    return ofOtherProtocol(instance, named.service().name(), datacenter);
+    return ofOtherProtocol(named, datacenter, drainReason);
   }
 
-  private static ServiceEntry ofConsul(Instance instance, String datacenter, boolean mixed) {
+  private static ServiceEntry ofConsul(Instance instance, String datacenter, String drainReason) {
     ConsulDetails details = ConsulDetails.of(instance);
     Map<String, String> meta = new TreeMap<>(instance.metadata());
     details.addedMeta().forEach(meta::remove);
@@ -112,30 +117,34 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
             details.name(),
             details.address(),
             instance.webEndpoint().port(),
+            details.taggedAddresses(),
             details.tags(),
             meta,
-            weightsOf(instance, details, mixed),
+            weightsOf(instance, details),
             details.tagOverride());
     List<Check> checks = new ArrayList<>();
     for (HealthCheck check : instance.checks()) {
       checks.add(checkOf(check, details.labelOf(check.id()), service));
     }
-    addStatusChecks(checks, instance, service, details.maintenance());
+    addStatusChecks(
+        checks, instance, service, drainReason.isEmpty() ? details.maintenance() : drainReason);
     Node node = new Node(details.node().name(), details.node().address(), datacenter);
     return new ServiceEntry(node, service, checks, instance.modRevision());
   }
 
-  private static Weights weightsOf(Instance instance, ConsulDetails details, boolean mixed) {
-    Weights sent = details.weights();
-    if (sent == null) {
-      boolean weighed = mixed || instance.control() != null;
-      return weighed ? new Weights(instance.weight(), 1) : Weights.DEFAULT;
+  private static Weights weightsOf(Instance instance, ConsulDetails details) {
+    Weights registered = Objects.requireNonNullElse(details.weights(), Weights.DEFAULT);
+    Control control = instance.control();
+    if (control == null || control.weight() == 0) {
+      return registered;
     }
-    return instance.control() == null ? sent : new Weights(instance.weight(), sent.warning());
+    return new Weights(control.weight(), registered.warning());
   }
 
   /** Its host is its node. */
-  private static ServiceEntry ofOtherProtocol(Instance instance, String name, String datacenter) {
+  private static ServiceEntry ofOtherProtocol(Named named, String datacenter, String drainReason) {
+    Instance instance = named.instance();
+    String name = named.service().name();
     Endpoint endpoint = instance.webEndpoint();
     String host = endpoint.host();
     Map<String, String> meta = new TreeMap<>(instance.metadata());
@@ -147,9 +156,10 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
     // An id must be unique on its node, and Eureka's is the host unless a client sends one.
     String id = instance.id().equals(host) ? name + ":" + host : instance.id();
     Weights weights = new Weights(instance.weight(), 1);
-    Service service = new Service(id, name, host, endpoint.port(), tags, meta, weights, false);
+    Service service =
+        new Service(id, name, host, endpoint.port(), Map.of(), tags, meta, weights, false);
     List<Check> checks = new ArrayList<>();
-    addStatusChecks(checks, instance, service, "");
+    addStatusChecks(checks, instance, service, drainReason);
     return new ServiceEntry(
         new Node(host, host, datacenter), service, checks, instance.modRevision());
   }
@@ -188,9 +198,7 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
       }
     }
     if (status == Status.DRAINED) {
-      Control control = instance.control();
-      String reason = control != null && control.drain() ? control.reason() : maintenanceReason;
-      CheckLabel label = new CheckLabel(MAINTENANCE_NAME, reason);
+      CheckLabel label = new CheckLabel(MAINTENANCE_NAME, maintenanceReason);
       checks.add(
           0,
           new Check(MAINTENANCE_PREFIX + service.id(), label, State.CRITICAL, "", "maintenance"));
@@ -215,8 +223,17 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
     return checks.stream().anyMatch(Check::isMaintenance);
   }
 
+  boolean hasCheck(String id) {
+    return id.equals(NODE_CHECK) || checks.stream().anyMatch(check -> check.id().equals(id));
+  }
+
   boolean hasTag(String tag) {
     return service.tags().stream().anyMatch(tag::equalsIgnoreCase);
+  }
+
+  ServiceEntry withWeight(int passing) {
+    Weights weights = new Weights(passing, service.weights().warning());
+    return new ServiceEntry(node, service.withWeights(weights), checks, index);
   }
 
   /** Drops the check that an instance without any has got. */
@@ -240,6 +257,9 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
     json.put("NodeMeta", json.remove("Meta")).put("ServiceName", service.name());
     JsonObject nested = serviceJson();
     FLATTENED.forEach(field -> json.put("Service" + field, nested.getValue(field)));
+    if (!service.taggedAddresses().isEmpty()) {
+      json.put("ServiceTaggedAddresses", TaggedAddress.toJson(service.taggedAddresses()));
+    }
     return json;
   }
 
@@ -256,18 +276,23 @@ record ServiceEntry(Node node, Service service, List<Check> checks, long index) 
   }
 
   JsonObject serviceJson() {
-    return new JsonObject()
-        .put("Kind", "")
-        .put("ID", service.id())
-        .put("Service", service.name())
-        .put("Tags", new JsonArray(service.tags()))
-        .put("Address", service.address())
-        .put("Meta", new JsonObject(new TreeMap<>(service.meta())))
-        .put("Port", service.port())
-        .put("EnableTagOverride", service.tagOverride())
-        .put("CreateIndex", index)
-        .put("ModifyIndex", index)
-        .put("Weights", service.weights().toJson());
+    JsonObject json =
+        new JsonObject()
+            .put("Kind", "")
+            .put("ID", service.id())
+            .put("Service", service.name())
+            .put("Tags", new JsonArray(service.tags()))
+            .put("Address", service.address())
+            .put("Meta", new JsonObject(new TreeMap<>(service.meta())))
+            .put("Port", service.port())
+            .put("EnableTagOverride", service.tagOverride())
+            .put("CreateIndex", index)
+            .put("ModifyIndex", index)
+            .put("Weights", service.weights().toJson());
+    if (!service.taggedAddresses().isEmpty()) {
+      json.put("TaggedAddresses", TaggedAddress.toJson(service.taggedAddresses()));
+    }
+    return json;
   }
 
   List<JsonObject> checksJson() {

@@ -1,5 +1,9 @@
 package io.mooring.dialect.consul;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
@@ -7,6 +11,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +22,8 @@ import java.util.stream.Stream;
  * @param lockDelayNs for how long its keys cannot be locked after its end, which gives a holder the
  *     time to notice
  * @param ttl as the client sent it; empty for a session that lasts until it is destroyed
+ * @param anchored whether it ends with the {@link OwnKeys#anchorOf anchor} of its namespace. Those
+ *     that earlier releases create do not
  * @param index the revision at which it was created; 0 before that
  */
 record Session(
@@ -28,6 +35,7 @@ record Session(
     String ttl,
     List<String> nodeChecks,
     Owner owner,
+    boolean anchored,
     long index) {
 
   private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
@@ -56,6 +64,18 @@ record Session(
    */
   record Owner(String user, String namespace) {}
 
+  /** Returns a random id that begins with {@link #idPrefixOf} its namespace. */
+  static String newId(String namespace) {
+    String prefix = idPrefixOf(namespace);
+    return prefix + UUID.randomUUID().toString().substring(prefix.length());
+  }
+
+  /** Returns the first group of an id, by which the store can count the sessions of a namespace. */
+  static String idPrefixOf(String namespace) {
+    String hash = UUID.nameUUIDFromBytes(namespace.getBytes(UTF_8)).toString();
+    return hash.substring(0, hash.indexOf('-'));
+  }
+
   static boolean isId(String text) {
     return ID.matcher(text).matches();
   }
@@ -78,6 +98,7 @@ record Session(
         ttl,
         nodeChecks,
         owner,
+        !owner.namespace().equals(Namespace.DEFAULT.name()),
         0);
   }
 
@@ -87,7 +108,8 @@ record Session(
       return "";
     }
     if (ttlNs < MIN_TTL_NS || ttlNs > MAX_TTL_NS) {
-      throw Exchange.invalid("Invalid Session TTL: it must be between [10s=24h0m0s]");
+      // Consul answers 500, by which Patroni knows that it must ask for a longer one.
+      throw Exchange.error(Code.INTERNAL, "Invalid Session TTL: it must be between [10s=24h0m0s]");
     }
     return body.text("TTL");
   }
@@ -134,13 +156,18 @@ record Session(
         fields.text("TTL"),
         fields.texts("NodeChecks"),
         new Owner(stored.text("user"), stored.text("namespace")),
+        stored.isTrue("anchored"),
         record.createRevision());
   }
 
   /** Returns the value of its key. */
   String toRecord() {
-    return JsonObject.of("fields", fields(), "user", owner.user(), "namespace", owner.namespace())
-        .encode();
+    JsonObject record =
+        JsonObject.of("fields", fields(), "user", owner.user(), "namespace", owner.namespace());
+    if (anchored) {
+      record.put("anchored", true);
+    }
+    return record.encode();
   }
 
   /** Returns it as clients read it. A session never changes, so its indexes are equal. */
@@ -157,6 +184,11 @@ record Session(
         .put("Behavior", behavior.word())
         .put("TTL", ttl)
         .put("NodeChecks", new JsonArray(nodeChecks));
+  }
+
+  /** Returns its lock delay as the TTL of a lease, which must not end earlier. */
+  long lockDelaySeconds() {
+    return TimeUnit.NANOSECONDS.toSeconds(lockDelayNs + TimeUnit.SECONDS.toNanos(1) - 1);
   }
 
   /** Returns the TTL of its lease, or 0. Consul waits twice the TTL, and clients rely on that. */

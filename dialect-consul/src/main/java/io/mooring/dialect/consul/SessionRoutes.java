@@ -1,7 +1,9 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.HttpReply;
@@ -9,17 +11,15 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.UUID;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The routes below {@code session}. In the namespace of its request a user sees its own sessions,
- * and root sees all. What a caller does not see, it can neither renew nor destroy.
+ * The routes below {@code session}. A session exists only in its namespace. There a user sees,
+ * renews and destroys its own sessions, and root all.
  */
 final class SessionRoutes {
-
-  private static final int MAX_BODY_BYTES = 4 << 10;
 
   private final StoreAccess store;
   private final IndexedReads indexed;
@@ -27,7 +27,19 @@ final class SessionRoutes {
 
   /** Reads sessions as root. */
   private interface Lookup {
-    Future<Sessions.Listing> as(Requester root);
+    Future<Listing<Session>> as(Requester root);
+  }
+
+  /** The sender of a request. */
+  private record Caller(String user, boolean isRoot, String namespace) {
+
+    boolean sharesNamespace(Session session) {
+      return session.owner().namespace().equals(namespace);
+    }
+
+    boolean owns(Session session) {
+      return sharesNamespace(session) && (isRoot || session.owner().user().equals(user));
+    }
   }
 
   SessionRoutes(StoreAccess store, IndexedReads indexed, Sessions sessions) {
@@ -37,7 +49,7 @@ final class SessionRoutes {
   }
 
   void addTo(ConsulApi api) {
-    api.add("PUT", "session/create", this::create).body(MAX_BODY_BYTES);
+    api.add("PUT", "session/create", this::create).body(DialectLimits.CONSUL_SESSION_BYTES);
     api.add("PUT", "session/renew/", this::renew);
     api.add("PUT", "session/destroy/", this::destroy);
     api.add("GET", "session/info/", call -> list(call, named(call), any -> true));
@@ -45,13 +57,16 @@ final class SessionRoutes {
     api.add("GET", "session/node/", this::listOfNode);
   }
 
+  /** A session serves only to lock keys, so its user must be allowed to write at least one. */
   private Future<HttpReply> create(Call call) {
     Fields body = call.body();
-    String id = UUID.randomUUID().toString();
+    String namespace = call.namespace().name();
+    String id = Session.newId(namespace);
+    indexed.requireLeader(call);
     return store
-        .user(call.requester())
-        .map(user -> new Session.Owner(user, call.namespace().name()))
-        .map(owner -> Session.define(body, id, call.node(), owner))
+        .requireWriteOfAny(call.requester(), Keys.prefix(OwnKeys.valuesOf(call.namespace())))
+        .compose(allowed -> store.user(call.requester()))
+        .map(user -> Session.define(body, id, call.node(), new Session.Owner(user, namespace)))
         .compose(session -> sessions.create(store.asRoot(call.requester()), session))
         .map(HttpReply.json(200, JsonObject.of("ID", id)));
   }
@@ -59,30 +74,50 @@ final class SessionRoutes {
   private Future<HttpReply> renew(Call call) {
     String id = call.requiredRest("session");
     HttpReply unknown = HttpReply.text(404, "Session id '" + id + "' not found");
-    return visible(call.requester(), call, named(call))
+    return findOwn(call)
         .compose(
             found -> {
-              if (found.sessions().isEmpty()) {
+              if (found.isEmpty()) {
                 return Future.succeededFuture(unknown);
               }
+              HttpReply renewed = HttpReply.json(200, JsonArray.of(found.get().toJson()));
               return sessions
                   .renew(store.asRoot(call.requester()), id)
-                  .map(live -> live ? toReply(found.sessions()) : unknown);
+                  .map(live -> live ? renewed : unknown);
             });
   }
 
-  /** As in Consul, it succeeds for an unknown session. */
+  /** As in Consul, it succeeds for a session that does not exist. */
   private Future<HttpReply> destroy(Call call) {
-    String id = call.requiredRest("session");
     HttpReply done = HttpReply.json(200, true);
-    return visible(call.requester(), call, named(call))
+    return findOwn(call)
         .compose(
             found -> {
-              if (found.sessions().isEmpty()) {
+              if (found.isEmpty()) {
                 return Future.succeededFuture(done);
               }
-              return sessions.destroy(store.asRoot(call.requester()), id).map(done);
+              return sessions.destroy(store.asRoot(call.requester()), found.get().id()).map(done);
             });
+  }
+
+  /** Finds the session that a write names. Fails if it is another user's. */
+  private Future<Optional<Session>> findOwn(Call call) {
+    Lookup lookup = named(call);
+    indexed.requireLeader(call);
+    return callerOf(call.requester(), call)
+        .compose(
+            caller ->
+                lookup
+                    .as(store.asRoot(call.requester()))
+                    .map(found -> own(caller, found.first().items())));
+  }
+
+  private static Optional<Session> own(Caller caller, List<Session> found) {
+    Optional<Session> session = found.stream().filter(caller::sharesNamespace).findAny();
+    if (session.isPresent() && !caller.owns(session.get())) {
+      throw EtcdError.PERMISSION_DENIED.exception();
+    }
+    return session;
   }
 
   private Future<HttpReply> listOfNode(Call call) {
@@ -93,19 +128,25 @@ final class SessionRoutes {
   private Future<HttpReply> list(Call call, Lookup lookup, Predicate<Session> selected) {
     Function<Requester, Future<Answer>> read =
         requester ->
-            visible(requester, call, lookup)
-                .map(found -> found.filter(selected))
-                .map(
-                    found ->
-                        new Answer(toReply(found.sessions()), found.index(), found.revision()));
+            callerOf(requester, call)
+                .compose(
+                    caller ->
+                        lookup
+                            .as(store.asRoot(requester))
+                            .map(found -> encode(found, selected.and(caller::owns))));
     BlockingQueries.Source source =
         indexed.ofKeys(Keys.key(OwnKeys.LAST_SESSION), () -> read.apply(call.renewedRequester()));
+    indexed.requireLeader(call);
     return store
         .user(call.requester())
         .compose(
             user ->
                 read.apply(call.requester())
                     .compose(first -> indexed.reply(call, user, first, source)));
+  }
+
+  private static Answer encode(Listing<Session> found, Predicate<Session> shown) {
+    return found.map(page -> page.stream().filter(shown).map(Session::toJson).toList()).asArray();
   }
 
   private Lookup named(Call call) {
@@ -117,26 +158,10 @@ final class SessionRoutes {
     return root -> sessions.listAll(root, call.mode().ofStore());
   }
 
-  private Future<Sessions.Listing> visible(Requester requester, Call call, Lookup lookup) {
-    return visibility(requester, call.namespace().name())
-        .compose(visible -> lookup.as(store.asRoot(requester)).map(found -> found.filter(visible)));
-  }
-
-  private Future<Predicate<Session>> visibility(Requester requester, String namespace) {
+  private Future<Caller> callerOf(Requester requester, Call call) {
+    String namespace = call.namespace().name();
     return store
         .user(requester)
-        .compose(
-            user ->
-                store
-                    .isRoot(requester)
-                    .map(
-                        isRoot ->
-                            session ->
-                                session.owner().namespace().equals(namespace)
-                                    && (isRoot || session.owner().user().equals(user))));
-  }
-
-  private static HttpReply toReply(List<Session> sessions) {
-    return HttpReply.json(200, new JsonArray(sessions.stream().map(Session::toJson).toList()));
+        .compose(user -> store.isRoot(requester).map(root -> new Caller(user, root, namespace)));
   }
 }

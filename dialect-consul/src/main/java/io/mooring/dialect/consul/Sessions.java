@@ -1,21 +1,23 @@
 package io.mooring.dialect.consul;
 
 import io.mooring.api.error.Code;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.ReadResult;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
 import io.mooring.registry.web.Exchange;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 
 /**
  * Stores Consul's sessions in {@link OwnKeys}. Confined to its loop.
@@ -34,45 +36,47 @@ final class Sessions {
 
   private static final int LOCKS_PER_STEP = 32;
 
-  /** Any user may create a session, and one without a TTL never ends by itself. */
-  private static final int MAX_SESSIONS = 10_000;
-
-  /** Some sessions; see {@link Answer} for the two numbers. */
-  record Listing(List<Session> sessions, long index, long revision) {
-
-    Listing filter(Predicate<Session> wanted) {
-      return new Listing(sessions.stream().filter(wanted).toList(), index, revision);
-    }
-  }
+  /** So many of the largest sessions take 1 MiB. */
+  private static final int SESSIONS_PER_PAGE = 256;
 
   private final RegistryAccess registry;
+  private final StoreAccess store;
   private final Transactions transactions;
   private final KvWriter kv;
 
   Sessions(RegistryAccess registry, KvWriter kv) {
     this.registry = registry;
-    this.transactions = registry.store().transactions();
+    this.store = registry.store();
+    this.transactions = store.transactions();
     this.kv = kv;
   }
 
   Future<?> create(Requester root, Session session) {
-    return requireCapacity(root)
+    return requireCapacity(root, session.owner().namespace())
         .compose(admitted -> grant(root, session.leaseSeconds()))
         .compose(leaseId -> transactions.commit(root, creation(session, leaseId)));
   }
 
-  private Future<?> requireCapacity(Requester root) {
-    Read all = Read.prefix(OwnKeys.SESSIONS).countOnly();
+  /** A session without a TTL never ends by itself, so their number has limits. */
+  private Future<?> requireCapacity(Requester root, String namespace) {
+    Read ofCluster = Read.prefix(OwnKeys.SESSIONS).countOnly();
+    Read ofNamespace = Read.prefix(OwnKeys.session(Session.idPrefixOf(namespace))).countOnly();
     return transactions
-        .read(root, Consistency.LOCAL, all)
+        .read(root, Consistency.LOCAL, ofCluster, ofNamespace)
         .map(
             found -> {
-              if (found.count(all) >= MAX_SESSIONS) {
-                throw Exchange.error(
-                    Code.RESOURCE_EXHAUSTED, "there are " + MAX_SESSIONS + " sessions already");
-              }
+              requireBelow(
+                  DialectLimits.CONSUL_NAMESPACE_SESSIONS, found.count(ofNamespace), "namespace");
+              requireBelow(DialectLimits.CONSUL_SESSIONS, found.count(ofCluster), "cluster");
               return found;
             });
+  }
+
+  private static void requireBelow(int limit, long count, String scope) {
+    if (count >= limit) {
+      throw Exchange.error(
+          Code.RESOURCE_EXHAUSTED, "there are " + limit + " sessions already in this " + scope);
+    }
   }
 
   /** Returns the id of a new lease; for 0 seconds, the id 0 of no lease. */
@@ -89,28 +93,50 @@ final class Sessions {
     if (leaseId != 0) {
       creation.put(OwnKeys.unguardedLease(leaseId), "", leaseId);
     }
+    if (session.anchored()) {
+      String anchor = OwnKeys.anchorOf(Namespace.of(session.owner().namespace()));
+      creation.nested(new Transaction().ifAbsent(Keys.key(anchor)).touch(anchor));
+    }
     return creation;
   }
 
   /** Lists the session with an id, if there is one. */
-  Future<Listing> find(Requester root, String id, Consistency consistency) {
-    return list(root, Read.key(OwnKeys.session(id)), consistency);
+  Future<Listing<Session>> find(Requester root, String id, Consistency consistency) {
+    return list(root, Keys.key(OwnKeys.session(id)), consistency);
   }
 
-  Future<Listing> listAll(Requester root, Consistency consistency) {
-    return list(root, Read.prefix(OwnKeys.SESSIONS), consistency);
+  Future<Listing<Session>> listAll(Requester root, Consistency consistency) {
+    return list(root, Keys.prefix(OwnKeys.SESSIONS), consistency);
   }
 
-  private Future<Listing> list(Requester root, Read records, Consistency consistency) {
+  private Future<Listing<Session>> list(Requester root, Keys keys, Consistency consistency) {
+    Read records = Read.of(keys).limit(SESSIONS_PER_PAGE);
     Read mark = Read.key(OwnKeys.LAST_SESSION);
     return transactions
         .read(root, consistency, records, mark)
         .map(
             found ->
-                new Listing(
-                    found.all(records).stream().map(Session::of).toList(),
+                new Listing<>(
+                    pageOf(found, records, found.revision()),
+                    found.count(records),
                     found.one(mark).modRevision(),
                     found.revision()));
+  }
+
+  private Page<Session> pageOf(ReadResult found, Read records, long revision) {
+    List<StoredKey> stored = found.all(records);
+    List<Session> sessions = stored.stream().map(Session::of).toList();
+    if (!found.hasMore(records)) {
+      return new Page<>(sessions, null);
+    }
+    Keys rest = Keys.prefix(OwnKeys.SESSIONS).after(stored.get(stored.size() - 1));
+    Read next = Read.of(rest).limit(SESSIONS_PER_PAGE).atRevision(revision);
+    return new Page<>(
+        sessions,
+        () ->
+            transactions
+                .read(store.root().withTimeout(ConsulApi.TIMEOUT_NS), Consistency.LOCAL, next)
+                .map(more -> pageOf(more, next, revision)));
   }
 
   /** Starts the time of a session again. Returns false if it has ended. */
@@ -130,14 +156,25 @@ final class Sessions {
     return transactions.read(root, Consistency.LINEARIZABLE, alive).map(found -> found.one(alive));
   }
 
-  /** Takes a session from any state to its end. */
-  Future<?> destroy(Requester root, String id) {
-    Transaction end = new Transaction().delete(OwnKeys.alive(id));
+  /** Takes a session from any state to its end, also in a full store. */
+  Future<?> destroy(Requester requester, String id) {
+    Requester root = requester.onReserve();
     Transaction forget = new Transaction().delete(OwnKeys.session(id)).touch(OwnKeys.LAST_SESSION);
-    return transactions
-        .commit(root, end)
+    return readAlive(root, id)
+        .compose(alive -> end(root, alive))
         .compose(ended -> abandonLocks(root, id))
         .compose(abandoned -> transactions.commit(root, forget));
+  }
+
+  private Future<?> end(Requester root, StoredKey alive) {
+    if (!alive.exists()) {
+      return Future.succeededFuture();
+    }
+    Future<?> deleted = transactions.commit(root, new Transaction().delete(alive.key()));
+    if (alive.leaseId() == 0) {
+      return deleted;
+    }
+    return deleted.compose(done -> store.release(root, alive.leaseId()));
   }
 
   /** Works in steps, each of which lasts if a later one fails. */
@@ -162,7 +199,7 @@ final class Sessions {
   private Future<?> abandon(Requester root, Session session, List<String> keys) {
     Transaction forget = new Transaction();
     keys.forEach(key -> forget.delete(OwnKeys.held(session.id(), key)));
-    return grant(root, TimeUnit.NANOSECONDS.toSeconds(session.lockDelayNs()))
+    return grant(root, session.lockDelaySeconds())
         .compose(
             delayLeaseId ->
                 Future.all(

@@ -2,15 +2,18 @@
  * Consul's HTTP API. No member is an agent: all state is replicated, and all members answer alike.
  *
  * <pre>
- *   routes                   forms                                 state
- *   AgentWrites, AgentReads  ServiceDefinition, CheckDefinition    the catalogue, with ConsulDetails
- *   CatalogRoutes            ServiceEntry, Filter                  the catalogue
- *   KvRoutes                 KvMeta                                OwnKeys: KvReader, KvWriter
- *   SessionRoutes            Session                               OwnKeys: Sessions
+ *   routes                   forms                               state
+ *   AgentWrites, AgentReads  ServiceDefinition, CheckDefinition  the catalogue: ConsulDetails
+ *   CatalogWrites            ServiceDefinition                   the catalogue
+ *   CatalogRoutes            ServiceEntry, Filter                the catalogue
+ *   KvRoutes                 KvMeta                              OwnKeys: KvReader, KvWriter
+ *   TxnRoute                 TxnOperation                        OwnKeys: KvTransaction
+ *   SessionRoutes            Session                             OwnKeys: Sessions
  * </pre>
  *
  * Reads with an index pass {@code IndexedReads}, which lets them wait in {@code BlockingQueries}.
- * Each client loop has its own objects, and nothing here blocks.
+ * One member of the cluster runs {@code SessionSweeper}, {@code DirectWrites} and {@code
+ * OrphanCollector}. Each client loop has its own objects, and nothing here blocks.
  *
  * <p>Internal: applications only put the module on the class path.
  */

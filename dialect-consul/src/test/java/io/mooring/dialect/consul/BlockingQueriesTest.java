@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.testing.Covers;
 import io.mooring.dialect.consul.BlockingQueries.Request;
 import io.mooring.dialect.consul.BlockingQueries.Subscriber;
 import io.mooring.registry.web.HttpReply;
@@ -35,8 +36,12 @@ class BlockingQueriesTest {
   }
 
   private Future<String> block(long index, Answer first) {
+    return block(ReadMode.DEFAULT, index, first);
+  }
+
+  private Future<String> block(ReadMode mode, long index, Answer first) {
     assertThat(queries.mustWait(index, first)).isTrue();
-    Request request = new Request("topic", index, TimeUnit.SECONDS.toNanos(WAIT_SECONDS));
+    Request request = new Request("topic", mode, index, TimeUnit.SECONDS.toNanos(WAIT_SECONDS));
     return queries.add(request, first, source).answer().map(BlockingQueriesTest::show);
   }
 
@@ -171,6 +176,58 @@ class BlockingQueriesTest {
   }
 
   @Test
+  @Covers("G6")
+  void onlyStaleQueriesOutlastTheLossOfTheLeader() {
+    Future<String> consistent = block(ReadMode.CONSISTENT, 5, answer("held", 5, 9));
+    Future<String> byDefault = block(ReadMode.DEFAULT, 5, answer("held", 5, 9));
+    Future<String> stale = block(ReadMode.STALE, 5, answer("held", 5, 9));
+
+    member.leaderlessSinceNs = member.nowNs;
+    member.advanceSeconds(2); // an election
+    member.leaderlessSinceNs = Long.MAX_VALUE;
+    member.advanceSeconds(10);
+    assertThat(waiting).hasValue(3);
+
+    member.leaderlessSinceNs = member.nowNs;
+    member.advanceSeconds(4);
+    assertThat(consistent.cause()).hasMessageContaining("no leader");
+    assertThat(byDefault.cause()).hasMessageContaining("no leader");
+    assertThat(stale.isComplete()).isFalse();
+  }
+
+  @Test
+  @Covers("G5")
+  void withoutALeaderAListOfServicesIsAnsweredButNotAtOnce() {
+    source.needsLeader = false;
+    member.leaderlessSinceNs = 0;
+    member.advanceSeconds(10);
+    Future<String> query = block(5, answer("a", 5, 9));
+    member.advanceSeconds(2);
+    assertThat(query.isComplete()).isFalse();
+    member.advanceSeconds(1);
+    assertThat(query.result()).isEqualTo("a@5");
+  }
+
+  @Test
+  @Covers("G6")
+  void aConsistentQueryEndsWithANewRead() {
+    Future<String> changed = block(ReadMode.CONSISTENT, 5, answer("held", 5, 9));
+    member.advanceSeconds(WAIT_SECONDS);
+    source.reads.remove().complete(answer("free", 3, 10));
+    assertThat(changed.result()).isEqualTo("free@10");
+
+    Future<String> unchanged = block(ReadMode.CONSISTENT, 7, answer("held", 5, 9));
+    member.advanceSeconds(WAIT_SECONDS);
+    source.reads.remove().complete(answer("held", 5, 10));
+    assertThat(unchanged.result()).isEqualTo("held@7");
+
+    Future<String> cutOff = block(ReadMode.CONSISTENT, 5, answer("held", 5, 9));
+    member.advanceSeconds(WAIT_SECONDS);
+    source.reads.remove().fail(EtcdError.NO_LEADER.exception());
+    assertThat(cutOff.failed()).isTrue();
+  }
+
+  @Test
   void theWaitersOfAllLoopsShareOneLimit() {
     waiting.set(member.maxWaiting());
     assertThatThrownBy(() -> block(5, answer("a", 5, 9))).hasMessageContaining("too many requests");
@@ -184,6 +241,7 @@ class BlockingQueriesTest {
 
     private final List<Timer> timers = new ArrayList<>();
     private long nowNs;
+    private long leaderlessSinceNs = Long.MAX_VALUE;
 
     void advanceSeconds(long seconds) {
       long endNs = nowNs + TimeUnit.SECONDS.toNanos(seconds);
@@ -217,6 +275,11 @@ class BlockingQueriesTest {
     }
 
     @Override
+    public long leaderlessNs() {
+      return Math.max(0, nowNs - leaderlessSinceNs);
+    }
+
+    @Override
     public int maxWaiting() {
       return 10;
     }
@@ -227,6 +290,7 @@ class BlockingQueriesTest {
     private final Deque<Promise<Answer>> reads = new ArrayDeque<>();
     private int readCount;
     private boolean exactIndex = true;
+    private boolean needsLeader = true;
 
     void report(long revision) {
       List.copyOf(subscribers).forEach(subscriber -> subscriber.onChange(revision));
@@ -253,6 +317,11 @@ class BlockingQueriesTest {
     @Override
     public boolean hasExactIndex() {
       return exactIndex;
+    }
+
+    @Override
+    public boolean needsLeader() {
+      return needsLeader;
     }
   }
 }

@@ -29,7 +29,7 @@ class ConsulFuzzTest {
   private static final String CATALOG =
       """
       {"Node":"n","Address":"10.0.0.2","Service":{"Service":"db","ID":"d","Port":5432,
-       "Tags":["a"],"Meta":{"k":"v"}},
+       "Tags":["a"],"Meta":{"k":"v"},"TaggedAddresses":{"lan":{"Address":"h","Port":1}}},
        "Check":{"CheckID":"disk","Name":"Disk","ServiceID":"d","Status":"warning","Output":"low"}}\
       """;
 
@@ -37,6 +37,12 @@ class ConsulFuzzTest {
       """
       {"Name":"job","Node":"n","TTL":"15s","LockDelay":"1s","Behavior":"delete",
        "NodeChecks":["serfHealth"]}\
+      """;
+
+  private static final String OPERATION =
+      """
+      {"Verb":"lock","Key":"a/b","Value":"MQ==","Flags":1,"Index":2,
+       "Session":"00000000-0000-0000-0000-000000000000"}\
       """;
 
   private static final List<String> FILTERS =
@@ -49,7 +55,8 @@ class ConsulFuzzTest {
       new JsonArray(
           """
           [null, true, 0, -1, 1.5, 1e99, 65536, 9223372036854775807, 99999999999999999999, "", " ",
-           "-1s", "2562047h", "[::1]", "a:b:c", "http://", "%", [], [null], [[]], [{}], {}, {"":[]}]\
+           "-1s", "2562047h", "[::1]", "a:b:c", "http://", "%", [], [null], [[]], [{}],
+           {}, {"":[]}]\
           """);
 
   private final AtomicInteger taken = new AtomicInteger();
@@ -79,6 +86,14 @@ class ConsulFuzzTest {
           assertThat(session.leaseSeconds()).isBetween(0L, 2 * 86_400L);
           assertThat(session.lockDelayNs()).isBetween(0L, 60_000_000_000L);
         });
+  }
+
+  @Test
+  void operationsOfTransactions(TestReporter reporter) {
+    fuzzBodies(
+        reporter,
+        OPERATION,
+        body -> assertThat(TxnOperation.parse(body, "/root/").key()).startsWith("/root/"));
   }
 
   @Test
@@ -144,7 +159,9 @@ class ConsulFuzzTest {
       parse.run();
       taken.incrementAndGet();
     } catch (EtcdException refusal) {
-      assertThat(refusal.error().code()).isEqualTo(Code.INVALID_ARGUMENT);
+      // Consul answers 500 to a session's TTL that is out of range.
+      boolean ofTtl = refusal.error().text().startsWith("Invalid Session TTL");
+      assertThat(refusal.error().code()).isEqualTo(ofTtl ? Code.INTERNAL : Code.INVALID_ARGUMENT);
     }
   }
 }

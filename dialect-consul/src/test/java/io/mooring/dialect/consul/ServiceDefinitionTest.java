@@ -7,8 +7,10 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Probe;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -47,6 +49,19 @@ class ServiceDefinitionTest {
     assertThat(CheckDefinition.atCaller("tcp://:80", "fd00::1")).isEqualTo("tcp://[fd00::1]:80");
     assertThat(CheckDefinition.atCaller("http://localhost.example/", "a"))
         .contains("localhost.example");
+  }
+
+  @Test
+  void aCheckThatPassesInConsulIsTaken() {
+    String json =
+        """
+        {"Name":"a","Check":{"HTTP":"http://ann:p%40ss@localhost:1/a b/\u00e4","TCP":"h:2",
+                             "Interval":"1s","Header":{"connection":["close"]}}}\
+        """;
+    Probe probe = parse(json).checks().get(0).check().probe();
+
+    assertThat(probe.url()).isEqualTo("http://10.0.0.7:1/a%20b/%C3%A4");
+    assertThat(probe.options().headers()).isEqualTo(Map.of("Authorization", "Basic YW5uOnBAc3M="));
   }
 
   @ParameterizedTest

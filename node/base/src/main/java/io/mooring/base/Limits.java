@@ -243,6 +243,36 @@ public final class Limits {
   /** Requests in the protocol of another registry that wait for a change, on one member. */
   public static final int DIALECT_WAITING = 20_000;
 
+  /** A value of Consul's KV. */
+  public static final int CONSUL_VALUE_BYTES = 512 << 10;
+
+  /** The body of Consul's transaction, and the values that it reads. */
+  public static final int CONSUL_TXN_BYTES = 1 << 20;
+
+  /** Operations in Consul's transaction. */
+  public static final int CONSUL_TXN_OPERATIONS = 64;
+
+  /** A body with a service or a check of Consul. */
+  public static final int CONSUL_DEFINITION_BYTES = 256 << 10;
+
+  /** The name of Consul's service, and its id together with the name of its node. */
+  public static final int CONSUL_NAME_CHARS = 255;
+
+  /** A filter of Consul's reads. */
+  public static final int CONSUL_FILTER_CHARS = 4_096;
+
+  /** The body that creates a session of Consul. */
+  public static final int CONSUL_SESSION_BYTES = 4 << 10;
+
+  /** Consul's sessions in one namespace. A further one is refused. */
+  public static final int CONSUL_NAMESPACE_SESSIONS = 10_000;
+
+  /** Consul's sessions in all namespaces. A further one is refused. */
+  public static final int CONSUL_SESSIONS = 50_000;
+
+  /** Time without a leader after which a member ends Consul's blocking queries, unless stale. */
+  public static final int CONSUL_LEADERLESS_SECONDS = 3;
+
   /**
    * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.
    */

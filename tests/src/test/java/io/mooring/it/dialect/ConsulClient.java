@@ -56,6 +56,11 @@ record ConsulClient(JsonClient http) {
         .toList();
   }
 
+  /** Creates a session, and returns its id. */
+  String session(String fields) {
+    return new JsonObject(put("session/create", fields)).getString("ID");
+  }
+
   long index(String path) {
     return indexOf(http.get(path));
   }
@@ -66,7 +71,11 @@ record ConsulClient(JsonClient http) {
 
   /** Sends a query that waits for a change of its present result. */
   CompletableFuture<HttpResponse<String>> block(String path) {
-    String query = (path.contains("?") ? "&" : "?") + "wait=50s&index=" + index(path);
+    return block(path, index(path));
+  }
+
+  CompletableFuture<HttpResponse<String>> block(String path, long index) {
+    String query = (path.contains("?") ? "&" : "?") + "wait=50s&index=" + index;
     HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(http.url() + path + query));
     http.headers().forEach(request::header);
     return http.http().sendAsync(request.build(), BodyHandlers.ofString());

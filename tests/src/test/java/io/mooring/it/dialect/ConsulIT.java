@@ -13,12 +13,16 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Consul's API, by the virtual clock. {@code examples/moving} has the real programs. */
@@ -195,14 +199,14 @@ class ConsulIT {
   }
 
   @Test
-  void aCheckTakesItsIdFromAnotherServiceOfItsNode() {
-    String service = "{'Name':'pay','ID':'%s','Check':{'CheckID':'ttl','TTL':'30s'}}";
+  void aCheckTakesItsIdFromAnEarlierRunOnTheSamePort() {
+    String service = "{'Name':'pay','ID':'%s','Port':80,'Check':{'CheckID':'ttl','TTL':'30s'}}";
     consul.put(REGISTER, service.formatted("crashed"));
     other.put(REGISTER, service.formatted("a"));
     consul.put("agent/check/pass/ttl", "");
     assertThat(consul.ids("health/service/pay")).containsExactly("a");
 
-    consul.put(REGISTER, "{'Name':'pay','ID':'b'}");
+    consul.put(REGISTER, "{'Name':'pay','ID':'b','Port':80}");
     other.put("agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'9s'}");
     assertThat(consul.ids("health/service/pay?passing")).isEmpty();
     other.put("agent/check/deregister/ttl", "");
@@ -274,21 +278,17 @@ class ConsulIT {
 
   @Test
   void theLeaseOfASessionHasTheNameOfALockWhichNoGuardHolds() {
-    session("{'TTL':'100s'}");
+    consul.session("{'TTL':'100s'}");
     try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
       assertThat(client.blocking().execute(Get.prefix("/mooring/consul/")).keyValues())
           .anyMatch(key -> key.key().toString().endsWith("/" + Long.toHexString(key.lease())));
     }
   }
 
-  private String session(String fields) {
-    return new JsonObject(consul.put("session/create", fields)).getString("ID");
-  }
-
   @Test
   void aLockHasOneHolderAndEndsWithItsSessionAfterTheDelay() {
-    String first = session("{'TTL':'100s','LockDelay':'60s'}");
-    String second = session("{'Behavior':'delete','LockDelay':0}");
+    String first = consul.session("{'TTL':'100s','LockDelay':'60s'}");
+    String second = consul.session("{'Behavior':'delete','LockDelay':0}");
     assertThat(consul.put("kv/lock?acquire=" + first, "a")).isEqualTo("true");
     assertThat(other.put("kv/lock?acquire=" + second, "b")).isEqualTo("false");
     assertThat(other.put("kv/lock?release=" + second, "b")).isEqualTo("false");
@@ -313,9 +313,113 @@ class ConsulIT {
   }
 
   @Test
+  void plainPutsOfAKeyWithFlagsDoNotContend() throws InterruptedException {
+    consul.put("kv/busy?flags=7", "");
+    ExecutorService writers = Executors.newFixedThreadPool(32);
+    try {
+      List<Callable<String>> puts =
+          IntStream.range(0, 200)
+              .<Callable<String>>mapToObj(i -> () -> other.put("kv/busy?flags=7", "v" + i))
+              .toList();
+      assertThat(writers.invokeAll(puts))
+          .allSatisfy(put -> assertThat(put.get()).isEqualTo("true"));
+    } finally {
+      writers.shutdownNow();
+    }
+    assertThat(consul.get("kv/busy")).contains("\"Flags\":7");
+  }
+
+  private static String op(String verb, String key, String more) {
+    return "{'KV':{'Verb':'%s','Key':'%s'%s}}".formatted(verb, key, more);
+  }
+
+  private HttpResponse<String> txn(String... operations) {
+    return other.send("PUT txn", "[" + String.join(",", operations) + "]");
+  }
+
+  @Test
+  void aTransactionTakesEffectAsAWholeOrNotAtAll() {
+    String session = ",'Session':'" + consul.session("") + "'";
+    consul.put("kv/app/tree/old", "1");
+    long before = consul.index("kv/app/?recurse");
+
+    HttpResponse<String> done =
+        txn(
+            op("check-not-exists", "app/state", ""),
+            op("lock", "app/lock", session),
+            op("delete-tree", "app/tree/", ""),
+            op("set", "app/tree/new", ",'Value':'Mg=='"),
+            op("cas", "app/state", ",'Value':'MQ==','Flags':18446744073709551615,'Index':0"),
+            op("get", "app/state", ""),
+            op("get-or-empty", "app/tree/old", ""));
+    long index = consul.index("kv/app/state");
+    assertThat(done.statusCode()).as(done.body()).isEqualTo(200);
+    assertThat(done.body())
+        .endsWith(
+            ("{'KV':{'LockIndex':0,'Key':'app/state','Flags':18446744073709551615,'Value':'MQ==',"
+                    + "'CreateIndex':N,'ModifyIndex':N}},{'KV':{'LockIndex':0,'Key':'app/tree/old',"
+                    + "'Flags':0,'Value':null,'CreateIndex':0,'ModifyIndex':0}}],'Errors':null}")
+                .replace("':N", "':" + index)
+                .replace('\'', '"'));
+    assertThat(index).isGreaterThan(before);
+    assertThat(consul.get("kv/app/?keys"))
+        .isEqualTo("[\"app/lock\",\"app/state\",\"app/tree/new\"]");
+
+    HttpResponse<String> refused =
+        txn(op("delete", "app/tree/new", ""), op("check-index", "app/state", ",'Index':1"));
+    assertThat(refused.statusCode()).isEqualTo(409);
+    assertThat(refused.body()).contains("\"OpIndex\":1");
+    assertThat(consul.get("kv/app/tree/new?raw")).isEqualTo("2");
+
+    String holds = op("check-session", "app/lock", session);
+    assertThat(txn(holds, op("delete-cas", "app/state", ",'Index':" + index)).statusCode())
+        .isEqualTo(200);
+    assertThat(consul.index("kv/app/?recurse")).isGreaterThan(index);
+    assertThat(txn(op("unlock", "app/lock", session)).statusCode()).isEqualTo(200);
+    assertThat(txn(holds).statusCode()).isEqualTo(409);
+    assertThat(txn("{'Node':{'Verb':'get'}}").statusCode()).isEqualTo(400);
+
+    String[] most =
+        IntStream.range(0, 64)
+            .mapToObj(i -> op("set", "many/" + i, ",'Flags':1"))
+            .toArray(String[]::new);
+    assertThat(txn(most).statusCode()).isEqualTo(200);
+    assertThat(consul.list("kv/many/?recurse")).hasSize(64);
+  }
+
+  @Test
+  void instancesThatShareACheckIdStayAndShareItsHeartbeats() {
+    String service = "{'Name':'till','ID':'%s','Port':%d,'Check':{'CheckID':'ttl','TTL':'300s'}}";
+    consul.put(REGISTER, service.formatted("a", 1));
+    other.put(REGISTER, service.formatted("b", 2));
+    consul.put("agent/check/pass/ttl", "");
+    assertThat(consul.ids("health/service/till?passing")).containsExactly("a", "b");
+
+    other.put("agent/service/deregister/b", "");
+    consul.put("agent/check/fail/ttl", "");
+    assertThat(consul.ids("health/service/till?passing")).isEmpty();
+  }
+
+  @Test
+  void taggedAddressesReadBack() {
+    consul.put(
+        REGISTER, "{'Name':'pay','TaggedAddresses':{'grpc':{'address':'grpc://h:9','port':9}}}");
+    String addresses = "TaggedAddresses\":{\"grpc\":{\"Address\":\"grpc://h:9\",\"Port\":9}}";
+    assertThat(other.get("health/service/pay")).contains(addresses);
+    assertThat(other.get("catalog/service/pay")).contains("Service" + addresses);
+  }
+
+  @Test
+  void pathsThatConsulRedirectsAreServed() {
+    consul.put("kv/ready", "1");
+    assertThat(consul.list("kv?recurse")).hasSize(1);
+    assertThat(consul.get("/kv/ready?raw")).isEqualTo("1");
+  }
+
+  @Test
   void ofManyWhoLockAtOnceOneSucceeds() {
     List<CompletableFuture<String>> attempts =
-        IntStream.range(0, 8).mapToObj(i -> session("")).toList().stream()
+        IntStream.range(0, 8).mapToObj(i -> consul.session("")).toList().stream()
             .map(id -> CompletableFuture.supplyAsync(() -> other.put("kv/race?acquire=" + id, id)))
             .toList();
     assertThat(attempts.stream().map(CompletableFuture::join)).containsOnlyOnce("true");
@@ -371,7 +475,11 @@ class ConsulIT {
               "PUT agent/service/deregister/a/1")) {
         assertThat(app.code(refused)).as(refused).isEqualTo(403);
       }
-      app.put("session/destroy/" + session, "");
+      assertThat(app.code("PUT session/destroy/" + session)).isEqualTo(403);
+      assertThat(app.send("PUT txn", "[" + op("get", "secret", "") + "]").statusCode())
+          .isEqualTo(403);
+      assertThat(app.send("PUT txn", "[" + op("delete-tree", "", "") + "]").statusCode())
+          .isEqualTo(403);
       assertThat(root.get("session/list")).contains(session);
       assertThat(anybody.as("app:wrong").send("GET kv/app/a", "").body())
           .isEqualTo("ACL not found");
@@ -389,22 +497,25 @@ class ConsulIT {
   }
 
   @Test
+  @Tag("long")
   void anEndedSessionLeavesNoKeyBehindForEachOfItsLocks() {
-    String id = session("{'Behavior':'delete','LockDelay':0}");
+    String id = consul.session("{'Behavior':'delete','LockDelay':0}");
     IntStream.range(0, 40).forEach(job -> consul.put("kv/jobs/" + job + "/lock?acquire=" + id, ""));
     consul.put("session/destroy/" + id, "");
     try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
-      assertThat(client.blocking().execute(Get.prefix("/")).keyValues())
-          .extracting(key -> key.key().toString())
-          .containsExactly(
-              "/mooring/consul/deleted/consul/kv/jobs/",
-              "/mooring/consul/last-session",
-              "/mooring/consul/last-write");
+      await()
+          .atMost(Duration.ofSeconds(40))
+          .untilAsserted(
+              () ->
+                  assertThat(client.blocking().execute(Get.prefix("/")).keyValues())
+                      .extracting(key -> key.key().toString())
+                      .containsExactly(
+                          "/mooring/consul/last-session", "/mooring/consul/last-write"));
     }
   }
 
   @Test
-  void aFullCatalogueRefusesListsAndNewcomersButNoHeartbeat() {
+  void aFullCatalogueRefusesNewcomersButNoListAndNoHeartbeat() {
     try (MooringCluster small =
         MooringCluster.builder().consul().flag("catalogue-max-bytes", "65536").start()) {
       ConsulClient client = ConsulClient.of(small.member(0));
@@ -416,8 +527,8 @@ class ConsulIT {
           .startsWith(200)
           .endsWith(500);
 
-      assertThat(client.code("GET health/service/pay")).isEqualTo(500);
-      assertThat(client.code("PUT agent/check/pass/unknown")).isEqualTo(500);
+      assertThat(client.ids("health/service/pay")).containsExactly("a/1");
+      assertThat(client.code("PUT agent/check/pass/unknown")).isEqualTo(404);
       client.put("agent/check/pass/service:a/1", "");
       client.put("agent/service/deregister/s0", "");
     }

@@ -1,0 +1,173 @@
+package io.mooring.dialect.consul;
+
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.DialectLimits;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.InstanceAccess;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.AgentTable.Agent;
+import io.mooring.dialect.consul.AgentTable.LocalId;
+import io.mooring.dialect.consul.ServiceDefinition.OtherChecks;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The writes below {@code catalog}, which name any node. What readers see on a node can be removed
+ * here, whatever its protocol, or else the request is refused. As in Consul, removing what is not
+ * there succeeds. Confined to its loop.
+ */
+final class CatalogWrites {
+
+  private static final HttpReply DONE = HttpReply.json(200, true);
+
+  private final InstanceAccess instances;
+  private final DialectLoop loop;
+  private final AgentIndex index;
+  private final AgentWrites agentWrites;
+
+  CatalogWrites(
+      RegistryAccess registry, DialectLoop loop, AgentIndex index, AgentWrites agentWrites) {
+    this.instances = registry.instances();
+    this.loop = loop;
+    this.index = index;
+    this.agentWrites = agentWrites;
+  }
+
+  void addTo(ConsulApi api) {
+    api.add("PUT", "catalog/register", this::register).body(DialectLimits.CONSUL_DEFINITION_BYTES);
+    api.add("PUT", "catalog/deregister", this::deregister)
+        .body(DialectLimits.CONSUL_DEFINITION_BYTES);
+  }
+
+  private Future<HttpReply> register(Call call) {
+    Fields body = call.body();
+    call.requireInScope(body.object("Service"));
+    return agentWrites.store(call, ServiceDefinition.ofCatalog(body), OtherChecks.KEEP).map(DONE);
+  }
+
+  private Future<HttpReply> deregister(Call call) {
+    Fields body = call.body();
+    if (!body.isSet("Node")) {
+      throw Exchange.invalid("Must provide node");
+    }
+    Agent agent = new Agent(call.namespace(), body.text("Node"));
+    String serviceId = body.text("ServiceID");
+    String checkId = body.text("CheckID");
+    return index
+        .requireWriteOfAnyInstance(call)
+        .compose(allowed -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(reading -> new Removal(call, reading, agent).of(serviceId, checkId))
+        .map(DONE);
+  }
+
+  private final class Removal {
+    private final Call call;
+    private final Reading reading;
+    private final Agent agent;
+
+    Removal(Call call, Reading reading, Agent agent) {
+      this.call = call;
+      this.reading = reading;
+      this.agent = agent;
+    }
+
+    /** Removes a service if one is named, or else a check, or else all services of the node. */
+    Future<?> of(String serviceId, String checkId) {
+      if (!serviceId.isEmpty()) {
+        return ofService(serviceId);
+      }
+      return checkId.isEmpty() ? ofNode() : ofCheck(checkId);
+    }
+
+    private Future<?> ofService(String id) {
+      List<InstanceName> own = index.table().find(agent, LocalId.ofService(id));
+      if (!own.isEmpty()) {
+        return removeOwn(own);
+      }
+      return removeOthers(entry -> entry.service().id().equals(id));
+    }
+
+    /** The instances of other protocols go first, since they may be refused. */
+    private Future<?> ofNode() {
+      return removeOthers(any -> true).compose(done -> removeOwn(index.table().allOf(agent)));
+    }
+
+    private Future<?> ofCheck(String id) {
+      List<InstanceName> holders = index.table().find(agent, LocalId.ofCheck(id));
+      if (!holders.isEmpty()) {
+        return forAccessible(holders, name -> agentWrites.removeCheck(call, name, id));
+      }
+      return listed(entry -> entry.hasCheck(id))
+          .map(
+              found -> {
+                if (!found.isEmpty()) {
+                  throw Exchange.invalid(
+                      "This check only shows the status of its service; change or remove that");
+                }
+                return found;
+              });
+    }
+
+    private Future<?> removeOwn(List<InstanceName> names) {
+      return forAccessible(names, name -> instances.deregister(call.requester(), name));
+    }
+
+    private Future<?> forAccessible(
+        List<InstanceName> names, Function<InstanceName, Future<?>> write) {
+      return index
+          .accessible(call, reading, names)
+          .compose(accessible -> Future.all(accessible.stream().map(write).toList()));
+    }
+
+    private Future<?> removeOthers(Predicate<ServiceEntry> wanted) {
+      return listed(wanted)
+          .compose(
+              found ->
+                  Future.all(
+                      found.stream()
+                          .filter(named -> !ConsulDetails.isConsuls(named.instance()))
+                          .map(this::removeOther)
+                          .toList()));
+    }
+
+    private Future<?> removeOther(Named named) {
+      Instance atOwnKey = reading.view().instance(named.name());
+      if (!named.instance().equals(atOwnKey)) {
+        throw Exchange.invalid(
+            "This instance is a key that another framework has written; stop or drain it there");
+      }
+      return instances.deregister(call.requester(), named.name());
+    }
+
+    /** Finds instances as the caller sees them on the node. */
+    private Future<List<Named>> listed(Predicate<ServiceEntry> wanted) {
+      Namespace namespace = agent.namespace();
+      String datacenter = call.settings().datacenter();
+      return loop.offLoop(
+          () -> {
+            List<Named> found = new ArrayList<>();
+            for (Service service : reading.view().servicesOf(namespace)) {
+              for (Named named : reading.instances(List.of(service))) {
+                ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
+                if (entry.node().name().equals(agent.node()) && wanted.test(entry)) {
+                  found.add(named);
+                }
+              }
+            }
+            return found;
+          });
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.mooring.dialect.consul;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLimits;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.KvTransaction.Outcome;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** {@code PUT txn}, for keys of the KV. Vault and OpenTofu write all their data with it. */
+final class TxnRoute {
+
+  private final StoreAccess store;
+  private final IndexedReads indexed;
+
+  TxnRoute(StoreAccess store, IndexedReads indexed) {
+    this.store = store;
+    this.indexed = indexed;
+  }
+
+  void addTo(ConsulApi api) {
+    api.add("PUT", "txn", this::serve).body(DialectLimits.CONSUL_TXN_BYTES);
+  }
+
+  private Future<HttpReply> serve(Call call) {
+    String root = OwnKeys.valuesOf(call.namespace());
+    List<TxnOperation> operations = parse(call, root);
+    indexed.requireLeader(call);
+    KvTransaction transaction = new KvTransaction(operations);
+    return Future.all(operations.stream().map(one -> authorize(call.requester(), one)).toList())
+        .compose(
+            allowed ->
+                store
+                    .transactions()
+                    .withMaxReplyBytes(DialectLimits.CONSUL_TXN_BYTES)
+                    .updateWithRevision(
+                        store.asRoot(call.requester()),
+                        "the keys",
+                        transaction.reads(),
+                        transaction::decide))
+        .map(updated -> toReply(updated.result(), updated.revision(), root));
+  }
+
+  private static List<TxnOperation> parse(Call call, String root) {
+    if (!(call.exchange().jsonValue() instanceof JsonArray body)) {
+      throw Exchange.invalid("the body must be a JSON array");
+    }
+    if (body.size() > DialectLimits.CONSUL_TXN_OPERATIONS) {
+      throw Exchange.error(
+          Code.OUT_OF_RANGE,
+          "Transaction contains too many operations (%d > %d)"
+              .formatted(body.size(), DialectLimits.CONSUL_TXN_OPERATIONS));
+    }
+    List<TxnOperation> operations = new ArrayList<>();
+    for (Fields element : JsonFields.ofBody(JsonObject.of("body", body)).objects("body")) {
+      if (!element.has("KV")
+          || Stream.of("Node", "Service", "Check", "Session").anyMatch(element::has)) {
+        throw Exchange.invalid("A transaction has only operations of the KV here");
+      }
+      call.requireInScope(element.object("KV"));
+      TxnOperation operation = TxnOperation.parse(element.object("KV"), root);
+      if (operation.value().size() > DialectLimits.CONSUL_VALUE_BYTES) {
+        // OpenTofu splits its state when an error says "too large".
+        throw Exchange.error(
+            Code.OUT_OF_RANGE,
+            "Value is too large: it exceeds " + DialectLimits.CONSUL_VALUE_BYTES + " bytes");
+      }
+      operations.add(operation);
+    }
+    return operations;
+  }
+
+  private Future<?> authorize(Requester requester, TxnOperation operation) {
+    if (operation.verb().writes()) {
+      return store.requireWrite(requester, operation.keys());
+    }
+    return store.requireRead(requester, operation.keys());
+  }
+
+  private static HttpReply toReply(Outcome outcome, long revision, String root) {
+    if (!outcome.failures().isEmpty()) {
+      JsonArray errors = new JsonArray();
+      outcome
+          .failures()
+          .forEach(
+              failure ->
+                  errors.add(
+                      JsonObject.of("OpIndex", failure.position(), "What", failure.reason())));
+      return HttpReply.json(409, new JsonObject().putNull("Results").put("Errors", errors));
+    }
+    JsonArray results = new JsonArray();
+    outcome
+        .results()
+        .forEach(
+            result ->
+                results.add(JsonObject.of("KV", KvRoutes.toJson(result.apply(revision), root))));
+    return HttpReply.json(200, new JsonObject().put("Results", results).putNull("Errors"));
+  }
+}
