@@ -253,7 +253,7 @@ public final class Limits {
   public static final int CONSUL_TXN_OPERATIONS = 64;
 
   /** A body with a service or a check of Consul. */
-  public static final int CONSUL_DEFINITION_BYTES = 256 << 10;
+  public static final int CONSUL_DEFINITION_BYTES = 128 << 10;
 
   /** The name of Consul's service, and its id together with the name of its node. */
   public static final int CONSUL_NAME_CHARS = 255;
