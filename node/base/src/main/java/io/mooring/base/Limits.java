@@ -1,9 +1,9 @@
 package io.mooring.base;
 
 /**
- * Every limit that a client or an operator can reach, with its reason and its effect. Each constant
- * ends with its unit. {@code HEAP_PART} means one part in so many of the heap; where a limit has
- * both a size and a part, the smaller one holds.
+ * The limits that a client or an operator can reach, each with its reason and its effect. Those of
+ * a single route or field stand beside it. Each constant ends with its unit. {@code HEAP_PART} is a
+ * divisor of the heap; where a limit has both a size and a part, the smaller one holds.
  *
  * <p>docs/limits.md shows the same table to operators, with flags and metrics. A test compares the
  * two.
@@ -219,7 +219,10 @@ public final class Limits {
   /** What the catalogue keeps of one instance or control key. A larger one is skipped. */
   public static final int CATALOGUE_ENTRY_BYTES = 32 << 10;
 
-  /** Events that wait for the catalogue. Beyond it the catalogue reads its keys again instead. */
+  /**
+   * Events that wait for the catalogue; also at most a quarter of its memory. Beyond it the
+   * catalogue reads its keys again instead.
+   */
   public static final long CATALOGUE_QUEUE_BYTES = 16L << 20;
 
   /** The latest changes of instances. A stream that lags further is told to list again. */
