@@ -3,6 +3,10 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - mooring.yaml
+# Keep this equal to the size of the cluster, also after "kubectl scale": applying a lower count
+# deletes pods and their claims. Before you lower it, run "mooring member remove".
+replicas:
+  - {name: mooring, count: 3}
 images:
   - name: mooring
     newTag: 0.2.0-SNAPSHOT

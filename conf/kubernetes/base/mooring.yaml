@@ -41,7 +41,7 @@ metadata:
   labels: {app.kubernetes.io/name: mooring}
 spec:
   serviceName: mooring-members
-  # More replicas join by themselves. Before you lower this, run "mooring member remove".
+  # More replicas join by themselves. Set their number in kustomization.yaml.
   replicas: 3
   # A removed member stays out as long as it has its data, so its claim must go with it.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
