@@ -194,6 +194,22 @@ class AutoClusterTest {
 
   @Test
   @Covers("R32")
+  void aStrayProcessWithCopiedSettingsReplacesNoMemberThatRestarts() {
+    serve(a, b, c);
+    long id = c.id();
+    c.kill();
+    Machine stray = machines.add("stray");
+    stray.flags.put("name", "c");
+    stray.flags.put("initial-advertise-peer-urls", c.peerUrl);
+    stray.start();
+    stray.awaitNotReady("does not reach itself at its peer URL " + c.peerUrl);
+    serve(c);
+    assertThat(c.id()).isEqualTo(id);
+    awaitVoters(a, b, c);
+  }
+
+  @Test
+  @Covers("R32")
   void theOperatorHasTheLastWord() {
     serve(a, b, c);
     Machine d = machines.add("d");

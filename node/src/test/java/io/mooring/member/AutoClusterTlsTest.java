@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AutoClusterTlsTest {
 
   @Test
-  void withUsersANewcomerNeedsACertificateForItsHost(@TempDir Path directory) {
+  void withUsersANewcomerJoinsWithACertificateForItsHost(@TempDir Path directory) {
     TestAuthority authority = new TestAuthority(directory, "members");
     authority.write("peer", authority.issue("member", Use.PEER));
     try (Machines machines = new Machines(directory, "https")) {
@@ -42,15 +42,25 @@ class AutoClusterTlsTest {
       enableUsers(a);
 
       Machine d = machines.add("d");
-      d.flags.put("initial-advertise-peer-urls", d.peerUrl.replace("127.0.0.1", "127.0.0.2"));
+      serve(d);
+      assertThat(d.members()).hasSize(4).noneMatch(member -> member.getIsLearner());
+    }
+  }
+
+  @Test
+  void withUsersAndWithoutTlsANewcomerWaits(@TempDir Path directory) {
+    try (Machines machines = new Machines(directory).flag("initial-cluster-state", "auto")) {
+      Machine a = machines.add("a");
+      Machine b = machines.add("b");
+      Machine c = machines.add("c");
+      machines.list(a, b, c);
+      serve(a, b, c);
+      enableUsers(a);
+
+      Machine d = machines.add("d");
       d.start();
       d.awaitNotReady("the cluster has users, so a newcomer needs");
       assertThat(a.members()).hasSize(3);
-
-      d.kill();
-      d.flags.clear();
-      serve(d);
-      assertThat(d.members()).hasSize(4).noneMatch(member -> member.getIsLearner());
     }
   }
 

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Looks for the place of a member without data: asks the others in rounds, and follows {@link
  * NewcomerDecision}. It asks the founders, the members that they name, and members that have called
- * it, since the leader need not be a founder. Confined to one loop, except where a method says
- * otherwise.
+ * it, since the leader need not be a founder. It also asks its own peer URLs. Confined to one loop,
+ * except where a method says otherwise.
  */
 public final class ClusterSearch {
 
@@ -106,8 +106,8 @@ public final class ClusterSearch {
     }
     ClusterDescription.Builder answer = ClusterDescription.newBuilder();
     answer.setClusterId(self.clusterId());
-    if (self.isEmptyFounder() && request.getFoundingDigest().equals(self.foundingDigest())) {
-      answer.setEmptyFounder(self.member());
+    if (request.getFoundingDigest().equals(self.foundingDigest())) {
+      answer.setNewcomer(self.member());
     }
     return Future.succeededFuture(answer.build());
   }
@@ -135,7 +135,7 @@ public final class ClusterSearch {
     }
     Set<String> urls = new LinkedHashSet<>(learnedUrls);
     self.founders().values().forEach(urls::addAll);
-    self.member().getPeerURLsList().forEach(urls::remove);
+    urls.addAll(self.member().getPeerURLsList());
     DescribeCluster request =
         DescribeCluster.newBuilder().setFoundingDigest(self.foundingDigest()).build();
     Map<String, ClusterDescription> answers = new TreeMap<>();

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * What the leader does next for a newcomer. Pure functions.
  *
  * <p>A voter is removed only for a newcomer that has its peer URL, only while it is not connected,
- * and only when that newcomer can be added next (R32). There is one newcomer at a time. It is
- * recognized by {@linkplain MemberIds#isAutomatic its id}, so a learner that an operator has added
- * is neither promoted nor dropped.
+ * and only when no learner is in that newcomer's way (R32). A newcomer waits while its vote would
+ * raise the quorum beside a voter that is down. There is one newcomer at a time. It is recognized
+ * by {@linkplain MemberIds#isAutomatic its id}, so a learner that an operator has added is neither
+ * promoted nor dropped.
  */
 public final class LeaderDecision {
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   it finds                              it
  *   its own id in a cluster               takes that place
- *   a cluster with a leader               asks the leader to add it
+ *   a cluster with a leader               asks to be added, if it answers at its own peer URLs
  *   all founders, and all are empty       founds the cluster, if it is the first of them by name
  *   anything else                         waits
  * </pre>
@@ -107,9 +107,17 @@ public final class NewcomerDecision {
       return new Wait(noLeader(newest, answers));
     }
     Member prepared = learnerAddedByHand(self, leader.getValue());
-    return prepared == null
-        ? new Ask(clusterId, leader.getKey())
-        : place(self, leader.getValue(), prepared);
+    if (prepared != null) {
+      return place(self, leader.getValue(), prepared);
+    }
+    // A stray process with copied settings would have a voter removed while that restarts.
+    for (String url : self.member().getPeerURLsList()) {
+      ClusterDescription own = answers.get(url);
+      if (own == null || !own.getNewcomer().equals(self.member())) {
+        return new Wait("this member does not reach itself at its peer URL " + url);
+      }
+    }
+    return new Ask(clusterId, leader.getKey());
   }
 
   private static Place place(Newcomer self, ClusterDescription cluster, Member own) {
@@ -188,7 +196,7 @@ public final class NewcomerDecision {
   /** Returns the id of an empty founder, or 0 if no answer is from it. */
   private static long idOf(String name, List<ClusterDescription> answers) {
     return answers.stream()
-        .map(ClusterDescription::getEmptyFounder)
+        .map(ClusterDescription::getNewcomer)
         .filter(founder -> founder.getName().equals(name))
         .mapToLong(Member::getID)
         .findFirst()

@@ -65,7 +65,7 @@ class LeaderDecisionTest {
 
   @Test
   @Covers("R32")
-  void aVoterIsRemovedOnlyWhenItsSuccessorCanBeAddedNext() {
+  void aVoterIsRemovedOnlyWhenNoLearnerIsInItsSuccessorsWay() {
     Member successor = voter(NEW_ID, "c");
     assertRefused(join(successor), "is connected");
     connected.remove(3L);

@@ -400,7 +400,7 @@ enum Mutant {
       "R31",
       "membership.NewcomerDecision",
       "if (!missing.isEmpty()) {",
-      "if (!missing.isEmpty() && findings.answers.size() > 0) {"),
+      "if (!missing.isEmpty() && findings.answers.size() > 1) {"),
   DEAD_VOTER_STAYS(
       "the leader adds a successor, and leaves the dead voter in place",
       "R32|every server votes",
