@@ -40,20 +40,31 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
         all.stream().filter(it -> it.isIn(namespace.keys()) && !it.equals(Source.ALIVE)).toList();
     List<String> denied = new ArrayList<>();
     long revision = 0;
+    MooringException denial = null;
+    boolean readAny = false;
     for (Source source : sources) {
-      String prefix =
+      List<String> prefixes =
           service == null
-              ? namespace.root() + source.prefix()
-              : new ServiceName(namespace, service).prefixIn(source);
-      try {
-        revision = read(cluster.client().blocking(), KeyRange.prefix(prefix), revision, index);
-      } catch (MooringException e) {
-        denied.add(prefix);
-        if (e.reason() != MooringException.Reason.PERMISSION_DENIED
-            || denied.size() == sources.size()) {
-          throw e;
+              ? List.of(namespace.root() + source.prefix())
+              : new ServiceName(namespace, service).prefixesIn(source);
+      for (String prefix : prefixes) {
+        try {
+          revision = read(cluster.client().blocking(), KeyRange.prefix(prefix), revision, index);
+          readAny = true;
+          break;
+        } catch (MooringException e) {
+          if (e.reason() != MooringException.Reason.PERMISSION_DENIED) {
+            throw e;
+          }
+          denial = e;
+          if (prefix.equals(prefixes.get(0))) {
+            denied.add(prefix);
+          }
         }
       }
+    }
+    if (!readAny && denial != null) {
+      throw denial;
     }
     return new RemoteCatalogue(index.publish(revision), denied);
   }

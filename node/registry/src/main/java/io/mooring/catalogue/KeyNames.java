@@ -66,16 +66,17 @@ final class KeyNames {
     };
   }
 
-  /** Returns the prefix of a source's keys that may belong to a service. */
-  static String prefixOf(Source source, String service) {
+  /** See {@link ServiceName#prefixesIn}. */
+  static List<String> prefixesOf(Source source, String service) {
+    String directory = source.prefix() + service + "/";
     return switch (source.layout()) {
       case GO_ZERO, GRPC ->
-          source.prefix() + (service.equals(lastSegment(source.prefix())) ? "" : service + "/");
+          List.of(service.equals(lastSegment(source.prefix())) ? source.prefix() : directory);
       // A segment of the key may have dots itself, so the name does not tell where it is.
-      case SKYDNS -> source.prefix();
+      case SKYDNS -> List.of(source.prefix());
       // Any domain may come before the name.
-      case GO_MICRO -> source.prefix();
-      default -> source.prefix() + service + "/";
+      case GO_MICRO -> List.of(source.prefix(), directory);
+      default -> List.of(directory);
     };
   }
 

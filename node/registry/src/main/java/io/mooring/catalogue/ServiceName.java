@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.mooring.config.catalogue.Source;
 import io.mooring.machine.mvcc.KeyRange;
+import java.util.List;
 import java.util.Locale;
 
 /** The name of a service, which is unique within its namespace. */
@@ -53,8 +54,17 @@ public record ServiceName(Namespace namespace, String name) {
         && UTF_8.newEncoder().canEncode(text);
   }
 
-  /** Returns the prefix of those keys of a source that may belong to this service. */
+  /**
+   * Returns the prefix of those keys of a source that may belong to this service, and then any
+   * narrower prefix that has some of them, for a reader who may not read the first.
+   */
+  public List<String> prefixesIn(Source source) {
+    return KeyNames.prefixesOf(source, name).stream().map(namespace.root()::concat).toList();
+  }
+
+  /** Returns the narrowest of {@link #prefixesIn}, by which its watchers differ from others. */
   public String prefixIn(Source source) {
-    return namespace.root() + KeyNames.prefixOf(source, name);
+    List<String> prefixes = prefixesIn(source);
+    return prefixes.get(prefixes.size() - 1);
   }
 }

@@ -118,6 +118,9 @@ class DecodersTest {
   void goMicroWithADomainBeforeTheName() {
     assertThat(decoded("/micro/registry/micro/greeter/g1", "{'nodes':[{'address':'h:1'}]}"))
         .startsWith("go-micro greeter g1 UP h:1 ");
+    assertThat(
+            ServiceName.of("greeter").prefixesIn(new Source(Layout.GO_MICRO, "/micro/registry/")))
+        .containsExactly("/micro/registry/", "/micro/registry/greeter/");
   }
 
   @Test
