@@ -127,7 +127,7 @@
     <!-- JVMs for the tests of a module. .mvn/maven.config builds two modules at a time. -->
     <test.forks>2</test.forks>
     <!-- CONTRIBUTING.md has the tags. -->
-    <test.excluded>long,faults</test.excluded>
+    <test.excluded>long</test.excluded>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>

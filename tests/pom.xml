@@ -213,7 +213,7 @@
             </goals>
             <configuration>
               <test>LeftBehindCheck</test>
-              <excludedGroups>faults</excludedGroups>
+              <excludedGroups>none</excludedGroups>
             </configuration>
           </execution>
         </executions>

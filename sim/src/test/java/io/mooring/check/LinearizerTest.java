@@ -15,7 +15,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the search with a checker that tries every order, on many small random histories. */
-@Tag("sized")
 class LinearizerTest {
 
   private static final int HISTORIES = Integer.getInteger("check.histories", 300);

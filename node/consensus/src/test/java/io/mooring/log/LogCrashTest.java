@@ -13,13 +13,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A log whose process or disk crashes at any call, also during recovery from a crash. */
-@Tag("sized")
 class LogCrashTest {
 
   private static final int LIVES = 12;

@@ -19,11 +19,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
-@Tag("sized")
 class MessageCodecTest {
 
   private static final long SEED = 20_261_122L;

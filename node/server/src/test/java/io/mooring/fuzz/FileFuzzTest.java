@@ -38,7 +38,6 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A damaged file is usable, or refused in one line. */
-@Tag("sized")
 class FileFuzzTest {
 
   private static final List<String> ALGORITHMS = List.of("RS256", "PS384", "ES256", "EdDSA");

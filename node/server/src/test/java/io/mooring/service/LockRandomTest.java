@@ -25,7 +25,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,7 +34,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * has two holders, each holder has a younger key than the one before, every waiting call ends, and
  * nothing is left in the store. {@code -Dlocks.steps=…} makes the runs longer.
  */
-@Tag("sized")
 class LockRandomTest {
 
   private static final int STEPS = Integer.getInteger("locks.steps", Volume.of(150, 400));

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.TestReporter;
  * Permissions for random ranges, against a check of one key after another. The keys consist of the
  * bytes at which comparisons go wrong.
  */
-@Tag("sized")
 class PermissionFuzzTest {
 
   private static final byte[] BYTES = {0, 1, 'a', 0x7f, (byte) 0x80, (byte) 0xff};

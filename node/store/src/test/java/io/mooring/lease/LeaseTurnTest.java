@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A new leader keeps the time of a million leases, while consensus takes 300 ms for each proposal.
  * Renewals run on the same event loop, so no task there may look at many leases.
  */
-@Tag("sized")
 class LeaseTurnTest {
 
   private static final int LEASES = Volume.of(100_000, 1_000_000);

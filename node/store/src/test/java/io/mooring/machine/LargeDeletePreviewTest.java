@@ -36,7 +36,6 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -47,7 +46,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * keys one by one, however far the base engine has followed it.
  */
 @Covers({"O10", "P25", "L1"})
-@Tag("sized")
 class LargeDeletePreviewTest {
 
   private static final int COMMANDS = Volume.of(600, 2_500);

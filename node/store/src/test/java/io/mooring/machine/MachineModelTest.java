@@ -35,7 +35,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -46,7 +45,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * every readable revision and every lease row. {@code -Dmodel.seeds=1000 -Dmodel.firstSeed=1} runs
  * more seeds; a failure names its seed.
  */
-@Tag("sized")
 class MachineModelTest {
 
   private static final int COMMANDS = 250;

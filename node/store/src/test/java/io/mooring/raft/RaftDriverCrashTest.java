@@ -13,13 +13,11 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One member that crashes at any moment and must keep every write that it acknowledged. */
-@Tag("sized")
 class RaftDriverCrashTest {
 
   private RaftFixture h = new RaftFixture(0);

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Random clients on a hub with random tiny bounds, over random schedules; each seed is one history.
  * Every watcher is checked, event by event, against what was written.
  */
-@Tag("sized")
 class WatchHubSimTest {
 
   private static final int SEEDS = Integer.getInteger("mooring.seeds", 80);

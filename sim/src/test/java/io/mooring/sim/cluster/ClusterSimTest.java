@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs whole clusters in the simulator, one run per seed. {@code -Dsim.seed=n -Dsim.seeds=m} runs m
  * seeds beginning at n, and {@code -Dsim.seconds=s} sets the length of a run.
  */
-@Tag("sized")
 class ClusterSimTest {
 
   private static final int SHORT_SEEDS = 2;

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * none waits for a timeout because a leader has dropped it.
  */
 @SuppressWarnings("NullAway.Init") // begin() sets the fields
-@Tag("sized")
 class LeaderChangeTest {
 
   private static final long ELECTION_TIMEOUT_NS = Settings.SECOND;

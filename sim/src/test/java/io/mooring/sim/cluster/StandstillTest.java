@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster continues to accept writes, and renewed leases stay alive.
  */
 @SuppressWarnings("NullAway.Init") // begin() sets the fields
-@Tag("sized")
 class StandstillTest {
 
   private static final long ELECTION_TIMEOUT_NS = Settings.SECOND;

@@ -38,7 +38,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * -Daway.engines=lmdb,rocksdb,memory;lmdb;rocksdb;memory} writes more than members keep in memory.
  * {@link TransferIT} tests snapshots.
  */
-@Tag("faults")
 @Tag("long")
 class AwayIT {
 

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster changes from one storage engine to another under load, one member at a time. */
-@Tag("faults")
 @Tag("long")
 class EngineChangeIT {
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All instances of a registry miss their renewals, and all but one come back. */
-@Tag("faults")
+@Tag("long")
 class ExpiryGuardIT {
 
   private static final int LEASES = 1_500;
@@ -66,7 +66,6 @@ class ExpiryGuardIT {
   /** Ten instances are far too few for the share of all leases. */
   @Test
   @Covers({"P17", "P18", "L11"})
-  @Tag("long")
   void aSmallServiceIsHeldWhileALockAndAnInstanceOfAnotherOneExpire() {
     List<Program> programs = Program.mixed("--lease-expiry-guard-prefixes=/services/*=50");
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {

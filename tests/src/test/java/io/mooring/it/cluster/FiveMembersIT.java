@@ -13,7 +13,6 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Five members lose two, including the leader, and continue to work. Then the two return. */
-@Tag("faults")
 @Tag("long")
 class FiveMembersIT {
 

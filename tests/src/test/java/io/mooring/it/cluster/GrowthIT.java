@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * joins as a learner and uses a different engine. A checker validates the recorded history. {@code
  * -Dgrowth.members=5} grows the cluster to five.
  */
-@Tag("faults")
 @Tag("long")
 class GrowthIT {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Members that change their address, members that need several attempts to join, and a copy of a
  * member.
  */
-@Tag("faults")
+@Tag("long")
 class MoveIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -29,7 +29,6 @@ class MoveIT {
 
   @Test
   @Covers("R20")
-  @Tag("long")
   void membersReachAMovedMemberAtItsNewAddress() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("memory"), 3)) {
       int moving = (cluster.awaitLeader() + 1) % 3;

@@ -38,7 +38,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dregistry.instances=20000 -Dregistry.watchers=2000 -Dregistry.engines=lmdb,rocksdb}
  * sets the extent.
  */
-@Tag("faults")
 @Tag("long")
 @EnabledOnOs(OS.LINUX)
 class RegistryIT {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * they need; here members keep only those in memory. The leader must send them a snapshot, and the
  * test kills members while it is sent.
  */
-@Tag("faults")
+@Tag("long")
 class TransferIT {
 
   private static final long CALL_TIMEOUT_MS = 10_000;
@@ -50,7 +50,6 @@ class TransferIT {
 
   @Test
   @Covers({"F5", "F11", "F12", "R24"})
-  @Tag("long")
   void memberThatMissedTooManyEntriesReceivesASnapshot() {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mixed(NO_HELD_LOG))) {
       int leader = cluster.awaitLeader();

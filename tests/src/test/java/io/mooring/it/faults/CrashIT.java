@@ -22,7 +22,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -38,7 +37,6 @@ import org.slf4j.LoggerFactory;
  * {@code -Dcrash.seed=…} repeats the same random choices, although the timing of processes and
  * disks still varies. {@code -Dlog4j2.level=INFO} logs what a run does.
  */
-@Tag("sized")
 class CrashIT {
 
   private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members with three engines run out of space, or get more writes than they can hold. */
-@Tag("faults")
+@Tag("long")
 class ExhaustionIT {
 
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
@@ -47,7 +47,6 @@ class ExhaustionIT {
 
   @Test
   @Covers({"F13", "S20"})
-  @Tag("long")
   void membersWithFullDisksElectALeaderAndCleanUp(TestReporter reporter) throws Exception {
     List<Program> programs = new ArrayList<>();
     for (String engine : ENGINES) {

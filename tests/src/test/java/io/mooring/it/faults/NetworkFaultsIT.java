@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Partitions of larger clusters and bad links, on members with all three engines under a recorded
  * load. Each fault is counted by the bytes that it has let through.
  */
-@Tag("faults")
+@Tag("long")
 @SuppressWarnings("NullAway.Init") // each test starts a cluster of its own size
 class NetworkFaultsIT {
 
@@ -73,7 +73,6 @@ class NetworkFaultsIT {
 
   @Test
   @Covers("F9")
-  @Tag("long")
   void neitherHalfOfAClusterServes() {
     start(4);
     for (int member = 0; member < 2; member++) {

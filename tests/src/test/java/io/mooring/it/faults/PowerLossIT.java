@@ -57,7 +57,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>{@code -Dimages=…} sets the number of images for each engine. {@code -Dhistory.seed=…} repeats
  * the random choices, but not the timing.
  */
-@Tag("faults")
 @Tag("long")
 @EnabledOnOs(OS.LINUX)
 class PowerLossIT {

@@ -67,7 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dfaults.minutes=…} sets the length of the random mix, and {@code -Dhistory.seed=…}
  * repeats its choices.
  */
-@Tag("faults")
+@Tag("long")
 @EnabledOnOs(OS.LINUX)
 class ProcessFaultsIT {
 
@@ -127,7 +127,6 @@ class ProcessFaultsIT {
 
   @Test
   @Covers({"F15", "S2", "S12"})
-  @Tag("long")
   void aFailedSyncEndsTheMember() {
     for (int member = 0; member < MEMBERS; member++) {
       failSync(member, SEGMENTS);
@@ -297,7 +296,6 @@ class ProcessFaultsIT {
 
   @Test
   @Covers({"F22", "J7", "L8"})
-  @Tag("long")
   void theWallClockDoesNotMatter() {
     int leader = cluster.awaitLeader();
     long term = cluster.term(leader);

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Members whose disks hold their state, but neither its tombstones nor a second state. The tests
  * mount disks of their own, and are skipped where Linux does not allow that.
  */
-@Tag("faults")
+@Tag("long")
 class TightDiskIT {
 
   private static final int MOST_KEYS = 400_000;
@@ -101,7 +101,6 @@ class TightDiskIT {
 
   @Test
   @Covers({"R24", "F13"})
-  @Tag("long")
   void aMemberWithoutSpaceForASnapshotStaysBehindAndStopsNoWrites() throws Exception {
     Program roomy = Program.mooring("memory", "--max-held-log-bytes=0");
     List<Program> programs = List.of(roomy, roomy, onSmallDisk(2, "lmdb"));

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletes very many keys in one call on a small heap. The member must survive it. */
-@Tag("faults")
+@Tag("long")
 class LargeDeleteIT {
 
   private static final int KEYS = 300_000;
@@ -66,7 +66,6 @@ class LargeDeleteIT {
 
   /** Long keys make the tombstones exceed the heap with few requests. */
   @Test
-  @Tag("long")
   void aDeleteThatExceedsTheHeapIsRefusedAndSucceedsInParts() {
     int keys = 12_000;
     ByteString padding = ByteString.copyFrom(new byte[10_000]);

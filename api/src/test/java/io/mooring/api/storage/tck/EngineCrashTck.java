@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>System properties: {@code mooring.crash.rounds}, {@code mooring.crash.seed}.
  */
-@Tag("sized")
 public abstract class EngineCrashTck {
 
   private static final int ROUNDS = Integer.getInteger("mooring.crash.rounds", Volume.of(1, 5));

@@ -1,6 +1,5 @@
 package io.mooring.api.storage.tck;
 
-import org.junit.jupiter.api.Tag;
 
 /**
  * The conformance kit of the storage SPI. The test class of an engine extends this class and names
@@ -10,5 +9,4 @@ import org.junit.jupiter.api.Tag;
  * <p>The test cases are grouped in superclasses: contract, compaction, keys, crashes, random
  * sequences, concurrency, transfer.
  */
-@Tag("sized")
 public abstract class MvccEngineTck extends TransferCases {}

@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Clusters of cores under all kinds of faults, which then end. Each seed is another schedule;
  * {@code -Draft.seed=n -Draft.seeds=m} runs others.
  */
-@Tag("sized")
 class RaftSimulationTest {
 
   private static final int EVENTS = 6_000;

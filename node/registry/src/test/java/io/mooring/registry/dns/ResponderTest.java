@@ -14,7 +14,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,7 +32,6 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** Headers, EDNS, sizes, and what the server does not do. */
-@Tag("sized")
 class ResponderTest {
 
   private static final String PAY = "pay.service.mooring.";

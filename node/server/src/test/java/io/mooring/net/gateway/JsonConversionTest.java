@@ -22,13 +22,11 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The conversion in both directions, compared with protobuf's own {@link JsonFormat}. */
-@Tag("sized")
 class JsonConversionTest {
 
   private static final int ROUNDS = Integer.getInteger("json.rounds", Volume.of(2, 10));

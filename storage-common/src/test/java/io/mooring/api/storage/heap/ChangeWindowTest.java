@@ -6,11 +6,9 @@ import io.mooring.api.storage.tck.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares windows with plain lists while changes are appended, discarded and dropped. */
-@Tag("sized")
 class ChangeWindowTest {
 
   private static final class TestRow extends HeapRow {

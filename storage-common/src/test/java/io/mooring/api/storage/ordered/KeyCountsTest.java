@@ -17,11 +17,9 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the counts of random ranges with a walk over their keys. */
-@Tag("sized")
 class KeyCountsTest {
 
   private static final int KEYS = 2_000;

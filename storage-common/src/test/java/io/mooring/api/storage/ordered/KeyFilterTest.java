@@ -14,10 +14,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("sized")
 class KeyFilterTest {
 
   private static final int KEYS = 10_000;

@@ -11,11 +11,9 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares {@link Space#compareKeys} and {@link RowSort} with the JDK's order of byte arrays. */
-@Tag("sized")
 class KeyOrderTest {
 
   /** The bytes at which signed and unsigned order differ, and the one that pads short keys. */

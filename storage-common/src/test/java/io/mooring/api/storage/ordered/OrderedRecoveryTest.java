@@ -18,14 +18,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks what a start skips as already merged against the whole history: at whatever moment of a
  * pass the store dies, the newest change of each key is in latest or waits to be merged.
  */
-@Tag("sized")
 class OrderedRecoveryTest {
 
   private static final int KEYS = 150;

@@ -12,11 +12,9 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.tck.Seeds;
 import java.nio.file.Path;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The profile is no part of the format: releases that merge eagerly and lazily share stores. */
-@Tag("sized")
 class ProfileChangeTest {
 
   private static final int KEYS = 200;

@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.tck.Seeds;
 import java.util.PriorityQueue;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("sized")
 class RevisionHeapTest {
 
   @Test

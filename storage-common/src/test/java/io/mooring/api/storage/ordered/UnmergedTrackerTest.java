@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.storage.tck.Seeds;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the tracker with a plain list of waiting changes. */
-@Tag("sized")
 class UnmergedTrackerTest {
 
   /** Covers every number of revisions: each revision must belong to exactly one span. */

@@ -19,11 +19,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Stores change their layout, crash and compact, and keep exactly the rows that they need. */
-@Tag("sized")
 class ValueLayoutTest {
 
   private static final ValueLayout SEPARATE = ValueLayout.separateFrom(0, 0);

@@ -12,13 +12,11 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the tree with the JDK's sorted map, for random orders and for the worst ones. */
-@Tag("sized")
 class PersistentTreeTest {
 
   private record Frozen(PersistentTree<Integer> tree, TreeMap<byte[], Integer> model) {}
