@@ -7,6 +7,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.grpc.ClientAddress;
 import io.mooring.net.grpc.StatusMapper;
+import io.mooring.read.ReplyBudget;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -196,7 +197,10 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void fail(Throwable cause) {
-      refuse(StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern()));
+      WireError error =
+          StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
+      // The store's budget of replies is used up. To a caller that is an overload like our own.
+      refuse(error.equals(ReplyBudget.REFUSAL) ? EtcdError.TOO_MANY_REQUESTS : error);
     }
 
     private void refuse(WireError error) {
