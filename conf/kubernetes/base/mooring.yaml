@@ -43,8 +43,8 @@ spec:
   serviceName: mooring-members
   # More replicas join by themselves. Set their number in kustomization.yaml.
   replicas: 3
-  # A removed member stays out as long as it has its data, so its claim must go with it.
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
+  # Scaling down by mistake, or to 0 for a pause, must not delete data.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   # No member serves before a majority runs, so they start together. An update still replaces them
   # one by one, each after the previous one is ready.
   podManagementPolicy: Parallel

@@ -77,8 +77,8 @@ class StatefulSetIT {
     String endpoint = "--endpoints=" + kubelet.address("mooring-1") + ":2379";
     until(() -> exitCode("member", "remove", "mooring-4", endpoint) == 0);
     kubernetes.kubectl("scale", "statefulset/mooring", "--replicas=4");
-    until(
-        () -> kubelet.sync().size() == 4 && kubernetes.list("persistentvolumeclaims").size() == 4);
+    until(() -> kubelet.sync().size() == 4 && kubernetes.list("pods").size() == 4);
+    assertThat(kubernetes.list("persistentvolumeclaims")).as("no data is deleted").hasSize(5);
     assertThat(voterIds("mooring-1")).hasSize(4);
   }
 
