@@ -226,7 +226,11 @@ public final class ClusterDriver implements ClusterControl {
       throw new IllegalStateException(
           leader.name() + " lost its leadership while time advanced, which extends the leases");
     }
-    members.awaitApplied(expired.join());
+    // A follower runs the health checks if the leader lacks their flag.
+    for (MemberSlot member : members.majority()) {
+      members.await("the health checks", all.get(members.all().indexOf(member))::isDone);
+    }
+    members.awaitApplied(Math.max(expired.join(), leader.view().appliedIndex()));
   }
 
   @Override
