@@ -1,0 +1,118 @@
+package io.mooring.it.registry.planted;
+
+import io.mooring.sim.mutant.SourceChange;
+
+/** A bug for each guarantee of the registry, with the one test that must find it. */
+enum PlantedBug {
+
+  /** Consul's readers get the weights as they were sent, so 10 is more than the default of 1. */
+  G1_WEIGHTS_OF_TWO_SCALES(
+      "it.registry.model.RegistryModelIT#everyDoorDoesWhatItSaysToEveryKindOfInstance",
+      "G1: CONSUL",
+      "dialect.consul.ListedInstance",
+      "if (!all.stream().allMatch(one -> one.hasScaleOf(all.get(0)))) {",
+      "if (all.isEmpty()) {"),
+
+  /** The grace after an outage passes over Eureka's instances. */
+  G2_NO_GRACE_FOR_EUREKA(
+      "it.registry.model.RegistryModelIT#theClientsOfAHungMemberStayAndTheDeadLeaveAfterTheGrace",
+      "G2: pay/eureka-\\d+ is ABSENT",
+      "catalogue.RelayedKeys",
+      "List.of(\"\", \"api\")",
+      "List.of(\"\", \"api\", \"eureka\")"),
+
+  /** Marking an instance down counts as an ordinary write, which a full store refuses. */
+  G3_REMOVAL_WITHOUT_RESERVE(
+      "it.registry.model.RegistryModelIT#theDeadLeaveAFullStore",
+      "G3: .* is UP",
+      "catalogue.control.InstanceKeys",
+      "return Claim.REMOVAL;",
+      "return Claim.NONE;"),
+
+  /** A client that has been away for longer than the window gets an ordinary delta. */
+  G4_DELTA_AFTER_AN_ABSENCE(
+      "it.registry.model.RegistryModelIT#aFollowerOfDeltasLearnsWhatWasReplacedDuringALongOutage",
+      "G4: the follower of deltas",
+      "dialect.eureka.DeltaCoverage",
+      "historyCoversWindow && keptUp &&",
+      "historyCoversWindow &&"),
+
+  /** One namespace beyond its share makes DNS fail in all. */
+  G5_ONE_FLAG_FOR_ALL_NAMESPACES(
+      "it.registry.model.RegistryModelIT#aNamespaceThatFillsTheCatalogueTakesNoListFromAnother",
+      "G5: .* SERVFAIL",
+      "registry.dns.Zone",
+      "!view.isIncomplete(namespace)",
+      "!view.incomplete()"),
+
+  /** A blocking query goes on waiting when its member has lost the leader. */
+  G6_QUERY_OUTLASTS_THE_LEADER(
+      "it.registry.model.RegistryModelIT#aHolderWhoseMemberIsCutOffIsToldBeforeAnotherHasTheLock",
+      "G6: the holder",
+      "dialect.consul.BlockingQueries",
+      "return member.leaderlessNs() >= LEADERLESS_NS;",
+      "return false;"),
+
+  /** Each large request counts as the only one, which may exceed the budget. */
+  G7_EVERY_REQUEST_IS_ALONE(
+      "registry.web.MemoryBudgetTest#largeRequestsLeaveMemoryForSmallOnes",
+      "Assertion",
+      "registry.web.MemoryBudget",
+      "addedLargeBytes.get() + large.maxBytes / 8;",
+      "Long.MAX_VALUE;"),
+
+  /** The sweep keeps marking the control key of an instance that has gone, and never deletes it. */
+  G8_ORPHANED_DRAINS_STAY(
+      "it.registry.year.RegistryYearIT#finishedWorkLeavesNoKeyAndNoLease",
+      "(?s)G8: keys.*/mooring/registry/control/",
+      "catalogue.control.OrphanedControls",
+      "if (since == null) {",
+      "if (since == null || since.isBefore(now)) {"),
+
+  /** A namespace may take all of the catalogue's reserve. */
+  G9_NO_SHARES(
+      "catalogue.CatalogueIndexTest#aNamespaceThatRunsAwayLeavesTheOthersTheirInstancesAndCapacity",
+      "Assertion",
+      "catalogue.Shares",
+      "return freeAfter >= 0 && borrowedBytes + borrowing <= borrowedPerFreeByte * freeAfter;",
+      "return freeAfter >= 0;"),
+
+  /** A plain listener beside client certificates is taken for harmless. */
+  G10_PLAIN_LISTENER_IN_SILENCE(
+      "it.registry.DangersIT#aPlainDialectBesideClientCertificatesIsReported",
+      "danger plain-listener",
+      "member.MemberTls",
+      "} else if (!MemberUrl.isSecure(dialect.listen())) {",
+      "} else if (MemberUrl.isSecure(dialect.listen())) {");
+
+  private final String test;
+  private final String symptom;
+  private final String className;
+  private final String correct;
+  private final String wrong;
+
+  /** Both classes are named without {@code io.mooring}. */
+  PlantedBug(String test, String symptom, String className, String correct, String wrong) {
+    this.test = test;
+    this.symptom = symptom;
+    this.className = className;
+    this.correct = correct;
+    this.wrong = wrong;
+  }
+
+  /** Returns the test as {@code CLASS#METHOD}. */
+  String test() {
+    return "io.mooring." + test;
+  }
+
+  /**
+   * Returns a pattern in the test's failure, so that a failure for another cause does not count.
+   */
+  String symptom() {
+    return symptom;
+  }
+
+  SourceChange change() {
+    return new SourceChange(className, correct, wrong);
+  }
+}
