@@ -1,6 +1,5 @@
 package io.mooring.service.call;
 
-
 /**
  * The client's call that has caused a request. It stays the same when the member makes further
  * requests for that call, also as root. Only the audit log asks for its parts, on the call's loop.
