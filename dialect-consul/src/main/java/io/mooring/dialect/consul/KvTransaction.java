@@ -233,7 +233,14 @@ final class KvTransaction {
               transaction.nested(change(key, copy));
             }
           });
-      return transaction.touch(OwnKeys.LAST_WRITE);
+      transaction.touch(OwnKeys.LAST_WRITE);
+      return onlyDeletes() ? transaction.onReserve() : transaction;
+    }
+
+    /** A tree alone does not count: it gets its marks even if it is empty, any number of times. */
+    private boolean onlyDeletes() {
+      return copies.values().stream().noneMatch(copy -> copy.written)
+          && copies.values().stream().anyMatch(KvTransaction::isDeleted);
     }
 
     private Transaction change(String key, Copy copy) {

@@ -159,12 +159,18 @@ class ConsulGuaranteesIT {
       client.put("kv/locks/destroyed?acquire=" + destroyed, "");
       client.put("kv/locks/released?acquire=" + releasing, "");
       client.put("kv/tree/a", "1");
+      client.put("kv/secret", "1");
       int writes = 0;
       while (client.send("PUT kv/report", writes + "x".repeat(100_000)).statusCode() == 200) {
         assertThat(++writes).isLessThan(1_000);
       }
       await().atMost(PATIENCE).until(() -> client.code("PUT session/create") == 500);
 
+      String delete = "{'KV':{'Verb':'delete','Key':'secret'}}";
+      String set = "{'KV':{'Verb':'set','Key':'new'}}";
+      assertThat(client.send("PUT txn", "[" + delete + "," + set + "]").statusCode())
+          .isEqualTo(500);
+      client.put("txn", "[" + delete + "]");
       client.ok("DELETE kv/report", "");
       client.ok("DELETE kv/tree/?recurse", "");
       client.put("session/destroy/" + destroyed, "");

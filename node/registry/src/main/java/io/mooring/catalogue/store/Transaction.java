@@ -102,6 +102,11 @@ public final class Transaction {
     return this;
   }
 
+  /** Lets it pass in a full store, like {@link Requester#onReserve}. */
+  public Transaction onReserve() {
+    return claiming(Claim.REMOVAL);
+  }
+
   Claim claim() {
     return claim;
   }
