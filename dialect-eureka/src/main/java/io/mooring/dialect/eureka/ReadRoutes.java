@@ -117,7 +117,12 @@ final class ReadRoutes {
 
   /** Encoding a large registry may outlast the deadline, which is meant for a missing leader. */
   private Future<ListRequest> readList(Exchange exchange, Format format) {
-    return read(exchange, format, Consistency.LOCAL).andThen(read -> exchange.hold(() -> {}));
+    return read(exchange, format, Consistency.LOCAL)
+        .map(
+            request -> {
+              exchange.endDeadline();
+              return request;
+            });
   }
 
   private Future<HttpReply> application(Exchange exchange) {

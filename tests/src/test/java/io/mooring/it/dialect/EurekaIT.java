@@ -21,6 +21,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,6 +92,30 @@ class EurekaIT {
                 .ignoreExceptions()
                 .until(() -> eureka.code("PUT apps/PAY/a:1"), code -> code != 503))
         .isEqualTo(200);
+  }
+
+  @Test
+  @Tag("long")
+  void aCallerThatDisconnectsDoesNotFailTheListOfAnother() throws IOException {
+    JsonObject large = JsonObject.of("notes", "x".repeat(20_000));
+    for (int i = 0; i < 40; i++) {
+      assertThat(eureka.register(instance("pay", "a" + i).put("metadata", large))).isEqualTo(204);
+    }
+    URI url = cluster.followers().get(0).eurekaUrl();
+    byte[] request = "GET /eureka/apps HTTP/1.1\r\nHost: test\r\n\r\n".getBytes(UTF_8);
+    for (int round = 0; round < 10; round++) {
+      assertThat(eureka.register(instance("pay", "b" + round))).isEqualTo(204); // a new encoding
+      try (Socket staying = new Socket()) {
+        try (Socket leaving = new Socket(url.getHost(), url.getPort())) {
+          leaving.getOutputStream().write(request);
+          staying.connect(leaving.getRemoteSocketAddress());
+          staying.getOutputStream().write(request);
+        }
+        staying.setSoTimeout(60_000);
+        assertThat(new String(staying.getInputStream().readNBytes(12), UTF_8))
+            .isEqualTo("HTTP/1.1 200");
+      }
+    }
   }
 
   @Test

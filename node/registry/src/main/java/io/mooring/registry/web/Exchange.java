@@ -207,6 +207,16 @@ public final class Exchange {
   }
 
   /**
+   * Lets the route work beyond the deadline. Unlike with {@link #hold}, the request keeps its
+   * memory if the caller disconnects, so work that other requests share goes on.
+   *
+   * @throws EtcdException if the deadline has passed
+   */
+  public void endDeadline() {
+    call.endDeadline();
+  }
+
+  /**
    * Returns the means to write the response directly. A route that does so bounds its own memory,
    * and completes with {@link HttpReply#WRITTEN_BY_ROUTE}, which ends the deadline.
    */

@@ -171,6 +171,14 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
     }
 
+    /** See {@link Exchange#endDeadline}. */
+    void endDeadline() {
+      if (replied) {
+        throw EtcdError.DEADLINE_EXCEEDED.exception();
+      }
+      deadline.cancel();
+    }
+
     private void expire() {
       abandon();
       refuse(EtcdError.DEADLINE_EXCEEDED);
