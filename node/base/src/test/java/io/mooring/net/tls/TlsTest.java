@@ -345,9 +345,9 @@ class TlsTest {
   @Test
   @Tag("long")
   void keysAreReadInTheFormsOfOpenssl() throws Exception {
-    PrivateKey rsa = KeyPairGenerator.getInstance("RSA").generateKeyPair().getPrivate();
+    PrivateKey rsa = generateKey("RSA", 2048);
     assertThat(key("RSA PRIVATE KEY", pem(rsa))).isEqualTo(rsa);
-    PrivateKey ec = KeyPairGenerator.getInstance("EC").generateKeyPair().getPrivate();
+    PrivateKey ec = generateKey("EC", 256);
     assertThat(key("PRIVATE KEY", pem(new JcaPKCS8Generator(ec, null)))).isEqualTo(ec);
     BigInteger secret = ((ECPrivateKey) ec).getS();
     byte[] sec1 =
@@ -372,6 +372,13 @@ class TlsTest {
       String type = algorithm.toUpperCase(Locale.ROOT) + " PRIVATE KEY";
       assertThat(key(type, CertifiedKey.pem(type, key.getEncoded()))).isEqualTo(key);
     }
+  }
+
+  /** The default sizes differ between releases of Java. */
+  private static PrivateKey generateKey(String algorithm, int bits) throws Exception {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+    generator.initialize(bits);
+    return generator.generateKeyPair().getPrivate();
   }
 
   private PrivateKey key(String type, String text) {
