@@ -126,6 +126,11 @@
 
     <!-- JVMs for the tests of a module. .mvn/maven.config builds two modules at a time. -->
     <test.forks>2</test.forks>
+    <!--
+      The tests of a member's layers run on the simulator's loops and disks. The module sim depends on
+      those layers, so each compiles its package "simulated" with its tests, except for these files.
+    -->
+    <test.simulated.excluded>*.java</test.simulated.excluded>
     <!-- CONTRIBUTING.md has the tags. -->
     <test.excluded>long</test.excluded>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
@@ -562,6 +567,20 @@
               <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
             </compilerArgs>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compileSourceRoots>
+                  <root>${project.build.testSourceDirectory}</root>
+                  <root>${maven.multiModuleProjectDirectory}/sim/src/main/java/io/mooring/simulated</root>
+                </compileSourceRoots>
+                <testExcludes>
+                  <exclude>${test.simulated.excluded}</exclude>
+                </testExcludes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -572,6 +591,17 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
+          <executions>
+            <execution>
+              <!-- The test-jar of a module. Its users get these classes from the module sim. -->
+              <id>default</id>
+              <configuration>
+                <excludes>
+                  <exclude>io/mooring/simulated/**</exclude>
+                </excludes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

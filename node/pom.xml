@@ -17,6 +17,7 @@
   <properties>
     <!-- No other module is built meanwhile, and these tests wait for much of their time. -->
     <test.forks>3</test.forks>
+    <test.simulated.excluded>none</test.simulated.excluded>
   </properties>
 
   <dependencies>

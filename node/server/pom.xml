@@ -18,6 +18,7 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
+    <test.simulated.excluded>none</test.simulated.excluded>
   </properties>
 
   <dependencies>
@@ -138,26 +139,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <!-- The unit tests run on parts of the simulator, whose module depends on this one. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.build.testSourceDirectory}</root>
-                <root>${project.basedir}/../../sim/src/main/java/io/mooring/simulated</root>
-              </compileSourceRoots>
-              <testIncludes>
-                <include>io/**/*.java</include>
-                <include>OpenAccess.java</include>
-              </testIncludes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <!-- The fixtures also serve the tests of other modules. -->
         <groupId>org.apache.maven.plugins</groupId>

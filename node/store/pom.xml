@@ -18,6 +18,7 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
+    <test.simulated.excluded>OpenAccess.java</test.simulated.excluded>
   </properties>
 
   <dependencies>
