@@ -86,6 +86,12 @@
       <artifactId>dnsjava</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- Brings grpc-java, which the fixtures of the server use. -->
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-core</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
