@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.ReplyBuffer;
@@ -48,7 +49,9 @@ class TransactionsTest {
   }
 
   private static Future<ReplyBuffer> apply(CallContext context, TxnRequest txn) {
-    Outcome outcome = member.consensus.applyNow(Command.newBuilder().setTxn(txn).build());
+    Outcome outcome =
+        member.consensus.applyNow(
+            Command.newBuilder().setTxn(txn).build(), InlineReadBudget.unlimited());
     HeaderWriter headers = new HeaderWriter(1, 1, () -> 1);
     return Future.succeededFuture(
         ReplyBuffer.toWrite(headers.encode(outcome.response(), outcome.revision()), member.budget));

@@ -116,7 +116,7 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
       applier.execute(
           () -> {
             try {
-              promise.complete(apply(command));
+              promise.complete(apply(command, InlineReadBudget.small()));
             } catch (Throwable defect) {
               promise.fail(defect);
             }
@@ -127,19 +127,18 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
 
   /** Applies a command directly and waits for it. */
   public Outcome applyNow(Command command) {
-    return CompletableFuture.supplyAsync(() -> apply(command), applier).join();
+    return applyNow(command, InlineReadBudget.small());
   }
 
-  private Outcome apply(Command command) {
+  /** Applies a command. Without limits on its reads, its outcome has the complete response. */
+  public Outcome applyNow(Command command, InlineReadBudget reads) {
+    return CompletableFuture.supplyAsync(() -> apply(command, reads), applier).join();
+  }
+
+  private Outcome apply(Command command, InlineReadBudget reads) {
     WriteBatch batch = engine.begin();
     Outcome outcome =
-        machine.apply(
-            batch,
-            machine.appliedIndex() + 1,
-            1,
-            command,
-            changes.begin(),
-            InlineReadBudget.small());
+        machine.apply(batch, machine.appliedIndex() + 1, 1, command, changes.begin(), reads);
     machine.commit(batch);
     View before = view;
     view = machine.view(engine);
