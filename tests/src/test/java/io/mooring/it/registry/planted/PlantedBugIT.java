@@ -56,7 +56,7 @@ class PlantedBugIT {
                 "-Dregistry.expected=" + bug.symptom(),
                 "-cp",
                 classes + File.pathSeparator + SourceChange.classPath(),
-                OneTest.class.getName(),
+                SingleTestRunner.class.getName(),
                 bug.test(),
                 failures.toString())
             .redirectErrorStream(true)

@@ -10,9 +10,9 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /** Runs one test method in a JVM of its own. */
-public final class OneTest {
+public final class SingleTestRunner {
 
-  private OneTest() {}
+  private SingleTestRunner() {}
 
   /**
    * Runs the test.
