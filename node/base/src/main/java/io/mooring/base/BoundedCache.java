@@ -18,7 +18,7 @@ public final class BoundedCache {
   /** The map's node and the records around a key and its value. */
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-  /** An eviction frees one part in so many of the cache. */
+  /** An eviction frees the cache's capacity divided by this number. */
   private static final int EVICTED_PART = 8;
 
   private static final class Entry {
