@@ -4,12 +4,14 @@ import io.mooring.bench.DialectBench.Server;
 import io.mooring.bench.load.DialectWrites;
 import io.mooring.bench.load.EndingSessions;
 import io.mooring.bench.load.HttpCalls;
+import io.mooring.bench.load.Load;
 import io.mooring.bench.load.OtherRegistry;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.ProcessUsage;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** The writes of a {@link DialectBench}: Eureka's registrations, or Consul's puts and sessions. */
 final class DialectWriteJobs {
@@ -67,25 +69,25 @@ final class DialectWriteJobs {
   }
 
   void warmUp(Server server) throws IOException {
+    String target = server.name() + " (writes)";
+    LongSupplier compilerMs = () -> ProcessUsage.compilerMs(server.processes());
     try (DialectWrites writes = new DialectWrites(server.port())) {
-      warmUp.run(
-          server.name() + " (writes)",
-          () -> ProcessUsage.compilerMs(server.processes()),
-          trend -> {
-            if (protocol == OtherRegistry.CONSUL) {
-              writes.put(
-                  (elapsed, count) ->
-                      trend.mayStop(elapsed, count) || elapsed >= options.warmUpSeconds());
-            } else {
-              writes.repeat(
-                  List.of(
-                      writes.registrations(protocol, instances, batchSize),
-                      writes.deregistrations(protocol, instances, batchSize)),
-                  (elapsed, count) ->
-                      trend.mayStop(elapsed, count) || elapsed >= options.warmUpSeconds());
-            }
-          });
+      if (protocol == OtherRegistry.CONSUL) {
+        warmUp.run(target, compilerMs, trend -> writes.put(untilWarm(trend)));
+      } else {
+        // The two batches take turns, at different rates.
+        List<List<byte[]>> batches =
+            List.of(
+                writes.registrations(protocol, instances, batchSize),
+                writes.deregistrations(protocol, instances, batchSize));
+        warmUp.runForLongestTime(
+            target, compilerMs, trend -> writes.repeat(batches, untilWarm(trend)));
+      }
     }
+  }
+
+  private Load.Progress untilWarm(Load.Progress trend) {
+    return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= options.warmUpSeconds();
   }
 
   /** Measures one round on a warm server. */

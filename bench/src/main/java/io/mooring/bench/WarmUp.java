@@ -52,8 +52,19 @@ final class WarmUp {
 
   /** Warms up a target whose compilers have used the given CPU time so far. */
   void run(String target, LongSupplier compilerMs, FullLoad load) throws IOException {
+    follow(target, new Trend(compilerMs, /* endsWhenFlat= */ true), load);
+  }
+
+  /**
+   * Warms up a target for the longest time, under a load whose rate swings so much that its curve
+   * can look flat by chance.
+   */
+  void runForLongestTime(String target, LongSupplier compilerMs, FullLoad load) throws IOException {
+    follow(target, new Trend(compilerMs, /* endsWhenFlat= */ false), load);
+  }
+
+  private void follow(String target, Trend trend, FullLoad load) throws IOException {
     progress.step(target + " warms up");
-    Trend trend = new Trend(compilerMs);
     load.run(trend);
     curves.put(target, trend.curve);
     rates.put(target, trend.lastRate());
@@ -94,14 +105,16 @@ final class WarmUp {
     private final List<Double> curve = new ArrayList<>();
     private final List<Long> counts = new ArrayList<>(List.of(0L));
     private final LongSupplier compilerMs;
+    private final boolean endsWhenFlat;
     private long seenCompilerMs;
     private boolean compiling;
     private double stepStart;
     private long stepCount;
     private boolean ended;
 
-    Trend(LongSupplier compilerMs) {
+    Trend(LongSupplier compilerMs, boolean endsWhenFlat) {
       this.compilerMs = compilerMs;
+      this.endsWhenFlat = endsWhenFlat;
       this.seenCompilerMs = compilerMs.getAsLong();
     }
 
@@ -123,7 +136,7 @@ final class WarmUp {
       compiling = nowMs - seenCompilerMs > IDLE_COMPILER_MS_PER_SECOND;
       seenCompilerMs = nowMs;
       progress.now(Unit.PER_SECOND.format(rate(0, 1)));
-      ended = counts.size() > 2 * TREND_SECONDS && !rising();
+      ended = endsWhenFlat && counts.size() > 2 * TREND_SECONDS && !rising();
       return ended;
     }
 

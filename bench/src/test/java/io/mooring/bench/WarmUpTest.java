@@ -47,6 +47,20 @@ class WarmUpTest {
   }
 
   @Test
+  void takesTheLongestTimeIfAskedTo() throws IOException {
+    warmUp.runForLongestTime(
+        "a",
+        () -> 0,
+        watcher -> {
+          for (int half = 1; half <= 2 * MOST_SECONDS; half++) {
+            assertThat(watcher.mayStop(half / 2.0, 50L * half)).isFalse();
+          }
+        });
+    assertThat(warmUp.curves().get("a")).containsOnly(100.0).hasSize(2 * MOST_SECONDS);
+    assertThat(warmUp.warnings()).isEmpty();
+  }
+
+  @Test
   void waitsForBusyCompilers() throws IOException {
     compilingSeconds = 8;
     assertThat(seconds("a", 100, 100, 100, 100, 100, 100, 100, 100, 100, 100)).isEqualTo(9);
