@@ -154,55 +154,25 @@ record ConsulDetails(
   ConsulDetails withLabels(Map<String, CheckLabel> more) {
     Map<String, CheckLabel> all = new HashMap<>(labels);
     all.putAll(more);
-    return new ConsulDetails(
-        node,
-        name,
-        id,
-        address,
-        taggedAddresses,
-        tags,
-        weights,
-        tagOverride,
-        addedMeta,
-        all,
-        maintenance,
-        nodeFailure);
+    return with(node, all, maintenance, nodeFailure);
   }
 
   ConsulDetails withNodeAddress(String nodeAddress) {
-    return new ConsulDetails(
-        new Node(node.name(), nodeAddress),
-        name,
-        id,
-        address,
-        taggedAddresses,
-        tags,
-        weights,
-        tagOverride,
-        addedMeta,
-        labels,
-        maintenance,
-        nodeFailure);
+    return with(new Node(node.name(), nodeAddress), labels, maintenance, nodeFailure);
   }
 
   /** Returns these details with a reason for maintenance; an empty one ends it. */
   ConsulDetails withMaintenance(String reason) {
-    return new ConsulDetails(
-        node,
-        name,
-        id,
-        address,
-        taggedAddresses,
-        tags,
-        weights,
-        tagOverride,
-        addedMeta,
-        labels,
-        reason,
-        nodeFailure);
+    return with(node, labels, reason, nodeFailure);
   }
 
   ConsulDetails withNodeFailure(String reason) {
+    return with(node, labels, maintenance, reason);
+  }
+
+  /** Replaces the parts that can change between two registrations. */
+  private ConsulDetails with(
+      Node node, Map<String, CheckLabel> labels, String maintenance, String nodeFailure) {
     return new ConsulDetails(
         node,
         name,
@@ -215,7 +185,7 @@ record ConsulDetails(
         addedMeta,
         labels,
         maintenance,
-        reason);
+        nodeFailure);
   }
 
   /** Stores these in a draft that has its checks, and sets the status that follows from them. */
