@@ -1,7 +1,9 @@
 package io.mooring.it.cluster;
 
+import io.mooring.it.Release;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Tools;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,6 +28,14 @@ public record Program(String name, List<String> command) {
     command.addAll(List.of("--storage-engine", engine));
     command.addAll(List.of(flags));
     return new Program("mooring-" + engine, command);
+  }
+
+  /** Returns an earlier release, which keeps its temporary files in the given directory. */
+  public static Program of(Release release, Path temporary, String engine, String... flags) {
+    List<String> command = new ArrayList<>(release.command(temporary));
+    command.add("--storage-engine=" + engine);
+    command.addAll(List.of(flags));
+    return new Program("previous-" + engine, command);
   }
 
   /** Returns Mooring with each of the three engines, for a cluster that mixes them. */

@@ -9,6 +9,8 @@ import io.mooring.api.etcdserverpb.MemberRemoveRequest;
 import io.mooring.api.etcdserverpb.MemberRemoveResponse;
 import io.mooring.api.etcdserverpb.MemberUpdateRequest;
 import io.mooring.api.etcdserverpb.MemberUpdateResponse;
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.RawClient;
@@ -194,6 +196,24 @@ public final class ServerCluster implements AutoCloseable {
       }
     }
     return leader;
+  }
+
+  /** Has the leader hand over to a member. */
+  public void makeLeader(int member) {
+    MoveLeaderRequest request =
+        MoveLeaderRequest.newBuilder().setTargetID(memberId(member)).build();
+    Awaitility.await("a hand-over")
+        .until(
+            () -> {
+              try (RawClient leader = new RawClient(clientPorts().get(awaitLeader()))) {
+                return leader
+                    .call(
+                        "etcdserverpb.Maintenance/MoveLeader",
+                        request,
+                        MoveLeaderResponse.getDefaultInstance())
+                    .ok();
+              }
+            });
   }
 
   /** Returns the output of a member since its last start. */

@@ -2,8 +2,6 @@ package io.mooring.it.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.api.etcdserverpb.MoveLeaderRequest;
-import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import io.mooring.it.Release;
@@ -12,9 +10,7 @@ import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.Puts;
 import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.cluster.Workload;
-import io.mooring.testing.RawClient;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -44,7 +40,9 @@ class RollingUpgradeIT {
   @EnumSource(names = {"FIRST_PROTOCOL", "SEPARATE_VALUES", "DIALECTS"})
   void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {
     List<Program> previous =
-        Stream.of("lmdb", "rocksdb", "memory").map(engine -> previous(release, engine)).toList();
+        Stream.of("lmdb", "rocksdb", "memory")
+            .map(engine -> Program.of(release, temp, engine))
+            .toList();
     long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
       try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
@@ -55,7 +53,7 @@ class RollingUpgradeIT {
             cluster.becomes(member, next.get(member));
             cluster.restart(member);
             // Each version leads members of the other one, for a while.
-            makeLeader(cluster, member);
+            cluster.makeLeader(member);
           }
         }
         load.awaitAnswers(ANSWERS);
@@ -73,7 +71,7 @@ class RollingUpgradeIT {
     "SEPARATE_VALUES, false", "SEPARATE_VALUES, true"
   })
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
-    Program previous = previous(release, "lmdb", NO_HELD_LOG);
+    Program previous = Program.of(release, temp, "lmdb", NO_HELD_LOG);
     Program present = Program.mooring("lmdb", NO_HELD_LOG);
     Program sender = previousSends ? previous : present;
     List<Program> programs = List.of(sender, sender, previousSends ? present : previous);
@@ -90,30 +88,5 @@ class RollingUpgradeIT {
       Awaitility.await().until(() -> cluster.output(2).contains("installed a transfer snapshot"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
     }
-  }
-
-  private static void makeLeader(ServerCluster cluster, int member) {
-    MoveLeaderRequest request =
-        MoveLeaderRequest.newBuilder().setTargetID(cluster.memberId(member)).build();
-    Awaitility.await("a hand-over")
-        .until(
-            () -> {
-              try (RawClient leader =
-                  new RawClient(cluster.clientPorts().get(cluster.awaitLeader()))) {
-                return leader
-                    .call(
-                        "etcdserverpb.Maintenance/MoveLeader",
-                        request,
-                        MoveLeaderResponse.getDefaultInstance())
-                    .ok();
-              }
-            });
-  }
-
-  private Program previous(Release release, String engine, String... flags) {
-    List<String> command = new ArrayList<>(release.command(temp));
-    command.add("--storage-engine=" + engine);
-    command.addAll(List.of(flags));
-    return new Program("previous-" + engine, command);
   }
 }
