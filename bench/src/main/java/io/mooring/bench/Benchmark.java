@@ -241,10 +241,10 @@ public final class Benchmark {
             QuietBench.NAMES.contains(name)
                 ? QuietBench.rounds(step.options())
                 : step.options().rounds();
-        // Each target has a start or a warm-up, and its rounds.
+        // The first load also starts the targets.
         progress.part(
             targetCount() * (seconds + (i == 0 ? secondsOfStart(step.options()) : 0)),
-            targetCount() * (rounds + (i == 0 ? 2 : 1)));
+            targetCount() * (workload.progressSteps(rounds) + (i == 0 ? 1 : 0)));
         if (i == 0) {
           // A target warms up right behind its start, so that its first seconds are seen.
           startAll(connector, subjects, step);

@@ -102,6 +102,17 @@ final class DialectBench implements Workload {
   }
 
   @Override
+  public int progressSteps(int rounds) {
+    boolean hasWrites = jobs.contains(Job.WRITES);
+    boolean hasReads = jobs.contains(Job.HEARTBEATS) || jobs.contains(Job.LISTS);
+    int ofServer = 1 + jobs.size() + (hasReads ? rounds : 0) + (hasWrites ? rounds : 0);
+    int ofNewServers = protocol == OtherRegistry.EUREKA && hasWrites ? rounds : 0;
+    int ofQueries =
+        protocol == OtherRegistry.CONSUL && jobs.contains(Job.LISTS) ? WAKE_WARM_UPS + rounds : 0;
+    return (options.peer() == null ? 1 : 2) * ofServer + ofNewServers + ofQueries;
+  }
+
+  @Override
   public void warmUp(Subject subject) {
     // The members that are measured do not run yet.
   }

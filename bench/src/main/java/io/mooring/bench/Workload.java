@@ -51,6 +51,11 @@ interface Workload {
     };
   }
 
+  /** Returns how many steps it shows for one target: usually a warm-up, and the rounds. */
+  default int progressSteps(int rounds) {
+    return 1 + rounds;
+  }
+
   /** Returns the servers beside the targets that {@link #measure} has started itself. */
   default List<Report.TargetFacts> peers() {
     return List.of();
