@@ -1,11 +1,14 @@
 package io.mooring.it.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.mooring.it.ServerProcess;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,5 +32,32 @@ class StartTrainingIT {
           .filteredOn(line -> line.contains("this is member m0"))
           .hasSize(2);
     }
+  }
+
+  @Test
+  @Tag("long")
+  void itsClientsEndWhenItIsKilled() {
+    List<String> arguments = List.of("rehearse", directory.resolve("data").toString(), "600");
+    try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {
+      ProcessHandle members = ProcessHandle.of(training.pid()).orElseThrow();
+      ProcessHandle clients =
+          await()
+              .atMost(Duration.ofMinutes(5))
+              .until(
+                  () -> members.children().filter(StartTrainingIT::isAtWork).findAny(),
+                  Optional::isPresent)
+              .orElseThrow();
+      try {
+        members.destroyForcibly();
+        // Unlike isAlive, this also holds for a process that nobody has reaped.
+        await().until(() -> clients.info().command().isEmpty());
+      } finally {
+        clients.destroyForcibly();
+      }
+    }
+  }
+
+  private static boolean isAtWork(ProcessHandle process) {
+    return process.info().totalCpuDuration().orElse(Duration.ZERO).toSeconds() >= 3;
   }
 }
