@@ -61,7 +61,8 @@ final class Cost {
     Machine.@Nullable Clock clockBefore = Machine.Clock.read();
     ProcessUsage oursBefore = ProcessUsage.of(ours);
     ProcessUsage generatorBefore = ProcessUsage.of(ours.subList(0, 1));
-    ProcessUsage before = ProcessUsage.of(subject.target.processes());
+    List<Long> members = subject.target.processes();
+    ProcessUsage before = ProcessUsage.of(members);
     long writtenBefore = disk.writtenBytes();
     long startNs = System.nanoTime();
 
@@ -80,7 +81,9 @@ final class Cost {
         written.add(target, (double) (disk.writtenBytes() - writtenBefore) / count);
       }
     }
-    if (clockBefore != null && clockAfter != null) {
+    // The time of a member that was restarted meanwhile would count as that of another program.
+    boolean sameMembers = members.equals(subject.target.processes());
+    if (sameMembers && clockBefore != null && clockAfter != null) {
       double total = clockAfter.total() - clockBefore.total();
       double busy = clockAfter.busy() - clockBefore.busy();
       int cores = Runtime.getRuntime().availableProcessors();

@@ -152,7 +152,7 @@ class BenchIT {
           .containsPattern("Registration, warm members +[1-9]")
           .containsPattern("Missed events +0\n")
           .containsPattern("Vanished instances +0\n")
-          .doesNotContain("failed");
+          .doesNotContain("failed", "Other programs used");
     }
     assertThat(Files.readString(pages.resolve("a.html")))
         .contains("CPU time of follower 2 over time", "data-timeline=\"0\"");
