@@ -422,6 +422,8 @@ class ConsulIT {
     String service = "{'Name':'till','ID':'%s','Port':%d,'Check':{'CheckID':'ttl','TTL':'300s'}}";
     consul.put(REGISTER, service.formatted("a", 1));
     other.put(REGISTER, service.formatted("b", 2));
+    // A heartbeat renews the checks that its member knows, and that member may lag.
+    assertThat(consul.ids("health/service/till?consistent")).containsExactly("a", "b");
     consul.put("agent/check/pass/ttl", "");
     assertThat(consul.ids("health/service/till?passing")).containsExactly("a", "b");
 
