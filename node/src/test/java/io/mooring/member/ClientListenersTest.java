@@ -20,10 +20,10 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
@@ -221,8 +221,8 @@ class ClientListenersTest {
           try {
             new Socket(InetAddress.getLoopbackAddress(), port).close();
             return false;
-          } catch (ConnectException refused) {
-            return true;
+          } catch (SocketException refusedOrReset) {
+            return true; // a listener that closes resets the connections that wait in its backlog
           }
         });
   }
