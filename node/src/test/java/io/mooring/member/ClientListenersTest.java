@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
@@ -216,14 +215,6 @@ class ClientListenersTest {
   private void beginStop() {
     int port = node.clientPort();
     stopped = CompletableFuture.runAsync(node::close, task -> new Thread(task, "stop").start());
-    MemberFixture.await(
-        () -> {
-          try {
-            new Socket(InetAddress.getLoopbackAddress(), port).close();
-            return false;
-          } catch (SocketException refusedOrReset) {
-            return true; // a listener that closes resets the connections that wait in its backlog
-          }
-        });
+    MemberFixture.await(() -> !MemberFixture.accepts(port));
   }
 }

@@ -7,11 +7,7 @@ import io.mooring.net.http.MemberFixture;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +30,7 @@ class ReadinessTest {
       while (!started.isDone()) {
         for (String path : new String[] {"/readyz", "/health"}) {
           if (get(path).statusCode() == 200) {
-            assertThat(accepts(clientPort)).as("after 200 from %s", path).isTrue();
+            assertThat(MemberFixture.accepts(clientPort)).as("after 200 from %s", path).isTrue();
           }
         }
       }
@@ -54,7 +50,7 @@ class ReadinessTest {
         new RawExchange(clientPort, "/v3/kv/range", "Content-Length: 2", "Expect: 100-continue")) {
       call.await("100 Continue");
       stopped = CompletableFuture.runAsync(node::close);
-      MemberFixture.await(() -> !accepts(clientPort));
+      MemberFixture.await(() -> !MemberFixture.accepts(clientPort));
 
       HttpResponse<String> ready = get("/readyz");
       assertThat(ready.statusCode()).isEqualTo(503);
@@ -88,15 +84,6 @@ class ReadinessTest {
       get("/livez");
       return true;
     } catch (UncheckedIOException notYet) {
-      return false;
-    }
-  }
-
-  private static boolean accepts(int port) throws IOException {
-    try {
-      new Socket(InetAddress.getLoopbackAddress(), port).close();
-      return true;
-    } catch (ConnectException refused) {
       return false;
     }
   }

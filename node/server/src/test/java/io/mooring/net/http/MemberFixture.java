@@ -40,6 +40,10 @@ import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.Router;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -181,6 +185,16 @@ public final class MemberFixture implements AutoCloseable {
         .atMost(Duration.ofSeconds(20))
         .pollInterval(Duration.ofMillis(2))
         .until(condition);
+  }
+
+  /** Whether a port on loopback accepts connections. */
+  public static boolean accepts(int port) throws IOException {
+    try {
+      new Socket(InetAddress.getLoopbackAddress(), port).close();
+      return true;
+    } catch (SocketException refusedOrReset) {
+      return false; // a listener that closes resets the connections that wait in its backlog
+    }
   }
 
   /** Calls a unary RPC of a service of {@code etcdserverpb}. */
