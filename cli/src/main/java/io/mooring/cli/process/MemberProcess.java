@@ -170,6 +170,8 @@ public final class MemberProcess {
    */
   private void fatal(String where, Throwable cause) {
     if (failed.compareAndSet(false, true)) {
+      // Java 25's debug agent crashes when an interrupted thread halts the JVM.
+      Thread.interrupted();
       try {
         FatalReason reason = FatalReason.of(where, cause);
         if (reason.defect()) {

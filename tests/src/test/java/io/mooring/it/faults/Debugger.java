@@ -68,7 +68,7 @@ final class Debugger implements AutoCloseable {
 
   /**
    * Makes the next call of a method throw an {@link Error}, by changing its code. Stopping a thread
-   * would also interrupt it, and Java 25's agent crashes when an interrupted thread halts the JVM.
+   * would also interrupt it, which is a different fault.
    *
    * @param method class and method without {@code io.mooring}, such as {@code
    *     log.SegmentLog.append}
