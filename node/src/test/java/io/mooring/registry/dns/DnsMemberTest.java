@@ -78,6 +78,7 @@ class DnsMemberTest {
   @Tag("long")
   void aLabelKeepsItsOwnerOverARestartUntilAFlagNamesAnother(@TempDir Path data) {
     try (MooringMember member = start(data)) {
+      ask(member, "other", Type.A); // from now on DNS sees each change, however short-lived
       api(member).put("/services/api/a", "{'Addr':'10.0.0.1:1'}", 0);
       api(member).put("/services/API/a", "{'Addr':'10.0.0.2:1'}", 0);
       api(member).delete("/services/api/a");
