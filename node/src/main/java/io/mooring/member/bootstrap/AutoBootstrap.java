@@ -14,6 +14,7 @@ import io.mooring.member.datadir.EmptyDirectory;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.StartProbes;
 import io.mooring.membership.ClusterSearch;
 import io.mooring.membership.Newcomer;
 import io.mooring.membership.NewcomerDecision.Place;
@@ -24,7 +25,6 @@ import io.mooring.peer.PeerEndpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,7 +130,8 @@ public final class AutoBootstrap {
     try {
       listeners.add(
           listen(config.urls().listenPeer(), peerTls, request -> servePeer(request, endpoint)));
-      listeners.add(listen(config.urls().listenMetrics(), clientTls, it -> serveProbe(it, search)));
+      StartProbes probes = new StartProbes("membership", search::waitingFor);
+      listeners.add(listen(config.urls().listenMetrics(), clientTls, probes));
       Future<Step> found = search.start();
       loop.execute(() -> checkClosing(search, found));
       return Futures.awaitWithoutLimit(found, "looking for the cluster");
@@ -179,32 +180,6 @@ public final class AutoBootstrap {
     } else {
       InternalListeners.notFound(request);
     }
-  }
-
-  /** A restart would not help a member that waits, so it passes the probes of liveness. */
-  private static void serveProbe(HttpServerRequest request, ClusterSearch search) {
-    String path = String.valueOf(request.path());
-    if (path.equals("/livez") || path.startsWith("/livez/")) {
-      respond(request, 200, "ok");
-    } else if (path.equals("/health")) {
-      boolean ofLiveness = String.valueOf(request.query()).contains("serializable=true");
-      JsonObject health =
-          new JsonObject()
-              .put("health", String.valueOf(ofLiveness))
-              .put("reason", ofLiveness ? "" : search.waitingFor());
-      respond(request, ofLiveness ? 200 : 503, health.encode());
-    } else {
-      respond(request, 503, "[-]membership failed: " + search.waitingFor());
-    }
-  }
-
-  private static void respond(HttpServerRequest request, int status, String line) {
-    request
-        .response()
-        .setStatusCode(status)
-        .putHeader("Content-Type", "text/plain; charset=utf-8")
-        .putHeader("X-Content-Type-Options", "nosniff")
-        .end(line + "\n");
   }
 
   private void checkClosing(ClusterSearch search, Future<Step> found) {
