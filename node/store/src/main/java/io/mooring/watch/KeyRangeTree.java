@@ -11,9 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maps key ranges to values and finds all values whose range contains a key. Single keys are in a
- * hash map. Ranges are in a treap ordered by (from, to), in which each node knows the highest end
- * of its subtree: a lookup costs O(log ranges + results). Values with equal ranges share a bucket,
- * so ten thousand watchers of one prefix need a single node.
+ * hash map. Ranges are in an AVL tree ordered by (from, to), in which each node knows the highest
+ * end of its subtree: a lookup costs O(log ranges + results). Values with equal ranges share a
+ * bucket, so ten thousand watchers of one prefix need a single node.
+ *
+ * <p>The tree is balanced by heights, so no order of ranges that clients choose deepens the
+ * recursion.
  *
  * <p>Confined to one thread. The tree must not be changed from within {@link #visit}.
  */
@@ -22,7 +25,6 @@ public final class KeyRangeTree<T> {
   private final Map<Key, Bucket<T>> points = new HashMap<>();
   private @Nullable Node<T> root;
   private int size;
-  private long seed = 1;
 
   /** A value in the tree; needed to remove it. */
   public static final class Entry<T> {
@@ -50,7 +52,7 @@ public final class KeyRangeTree<T> {
     }
     Node<T> found = find(range);
     if (found == null) {
-      found = new Node<>(new Bucket<>(range), nextPriority());
+      found = new Node<>(new Bucket<>(range));
       root = insert(root, found);
     }
     return found.bucket.add(value);
@@ -100,6 +102,11 @@ public final class KeyRangeTree<T> {
     return size;
   }
 
+  /** Levels of the tree of ranges, which bound the depth of all recursion here. */
+  int height() {
+    return height(root);
+  }
+
   private static <T> void visitRanges(
       @Nullable Node<T> from, byte[] key, Consumer<? super T> visitor) {
     Node<T> node = from;
@@ -142,28 +149,11 @@ public final class KeyRangeTree<T> {
       return added;
     }
     if (compare(added.bucket.range, at.bucket.range) < 0) {
-      Node<T> child = insert(at.left, added);
-      at.left = child;
-      if (child.priority > at.priority) {
-        at.left = child.right;
-        child.right = at;
-        at.refresh();
-        child.refresh();
-        return child;
-      }
+      at.left = insert(at.left, added);
     } else {
-      Node<T> child = insert(at.right, added);
-      at.right = child;
-      if (child.priority > at.priority) {
-        at.right = child.left;
-        child.left = at;
-        at.refresh();
-        child.refresh();
-        return child;
-      }
+      at.right = insert(at.right, added);
     }
-    at.refresh();
-    return at;
+    return balance(at);
   }
 
   private static <T> @Nullable Node<T> delete(@Nullable Node<T> at, KeyRange range) {
@@ -172,29 +162,70 @@ public final class KeyRangeTree<T> {
     }
     int order = compare(range, at.bucket.range);
     if (order == 0) {
-      return merge(at.left, at.right);
+      return join(at.left, at.right);
     }
     if (order < 0) {
       at.left = delete(at.left, range);
     } else {
       at.right = delete(at.right, range);
     }
+    return balance(at);
+  }
+
+  /** Joins the children of a deleted node under its successor. */
+  private static <T> @Nullable Node<T> join(@Nullable Node<T> low, @Nullable Node<T> high) {
+    if (low == null || high == null) {
+      return low == null ? high : low;
+    }
+    Node<T> successor = high;
+    while (successor.left != null) {
+      successor = successor.left;
+    }
+    successor.right = delete(high, successor.bucket.range);
+    successor.left = low;
+    return balance(successor);
+  }
+
+  /** Refreshes a node whose children have changed; returns the new root of its subtree. */
+  private static <T> Node<T> balance(Node<T> at) {
+    Node<T> left = at.left;
+    Node<T> right = at.right;
+    if (left != null && left.height > height(right) + 1) {
+      Node<T> inner = left.right;
+      if (inner != null && inner.height > height(left.left)) {
+        left = rotateLeft(left, inner);
+      }
+      return rotateRight(at, left);
+    }
+    if (right != null && right.height > height(left) + 1) {
+      Node<T> inner = right.left;
+      if (inner != null && inner.height > height(right.right)) {
+        right = rotateRight(right, inner);
+      }
+      return rotateLeft(at, right);
+    }
     at.refresh();
     return at;
   }
 
-  private static <T> @Nullable Node<T> merge(@Nullable Node<T> low, @Nullable Node<T> high) {
-    if (low == null || high == null) {
-      return low == null ? high : low;
-    }
-    if (low.priority > high.priority) {
-      low.right = merge(low.right, high);
-      low.refresh();
-      return low;
-    }
-    high.left = merge(low, high.left);
-    high.refresh();
-    return high;
+  private static <T> Node<T> rotateRight(Node<T> parent, Node<T> left) {
+    parent.left = left.right;
+    left.right = parent;
+    parent.refresh();
+    left.refresh();
+    return left;
+  }
+
+  private static <T> Node<T> rotateLeft(Node<T> parent, Node<T> right) {
+    parent.right = right.left;
+    right.left = parent;
+    parent.refresh();
+    right.refresh();
+    return right;
+  }
+
+  private static int height(@Nullable Node<?> node) {
+    return node == null ? 0 : node.height;
   }
 
   private static int compare(KeyRange a, KeyRange b) {
@@ -207,27 +238,18 @@ public final class KeyRangeTree<T> {
     return end == null || Arrays.compareUnsigned(end, key) > 0;
   }
 
-  /** Returns a pseudo-random priority. The sequence is fixed, so the tree is reproducible. */
-  private int nextPriority() {
-    seed += 0x9e3779b97f4a7c15L;
-    long mixed = (seed ^ (seed >>> 30)) * 0xbf58476d1ce4e5b9L;
-    mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
-    return (int) (mixed >>> 32);
-  }
-
-  /** Node of the treap: a heap by priority, a search tree by range. */
+  /** Node of the search tree by range. */
   private static final class Node<T> {
     private final Bucket<T> bucket;
-    private final int priority;
+    private int height = 1;
     private @Nullable Node<T> left;
     private @Nullable Node<T> right;
 
     /** Highest end in this subtree; null for no end. */
     private byte @Nullable [] highestTo;
 
-    Node(Bucket<T> bucket, int priority) {
+    Node(Bucket<T> bucket) {
       this.bucket = bucket;
-      this.priority = priority;
       this.highestTo = bucket.range.to();
     }
 
@@ -240,6 +262,7 @@ public final class KeyRangeTree<T> {
         highest = right.highestTo;
       }
       highestTo = highest;
+      height = 1 + Math.max(height(left), height(right));
     }
   }
 

@@ -8,6 +8,7 @@ import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class KeyRangeTreeTest {
@@ -24,6 +25,28 @@ class KeyRangeTreeTest {
   void findsTheSameValuesAsAList() {
     for (long seed = 1; seed <= 200; seed++) {
       compareWithList(seed);
+    }
+  }
+
+  /** Ascending, descending, and from both ends towards the middle. */
+  @Test
+  void noOrderOfRangesDeepensTheTree() {
+    int count = 4096;
+    List<IntUnaryOperator> orders =
+        List.of(i -> i, i -> count - i, i -> i % 2 == 0 ? i : 2 * count - i);
+    for (IntUnaryOperator order : orders) {
+      KeyRangeTree<Integer> tree = new KeyRangeTree<>();
+      List<KeyRangeTree.Entry<Integer>> entries = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
+        String prefix = "%05d".formatted(order.applyAsInt(i));
+        KeyRange range =
+            KeyRange.of(ByteString.copyFromUtf8(prefix), ByteString.copyFromUtf8(prefix + "~"));
+        entries.add(tree.add(range, i));
+      }
+      assertThat(tree.height()).as("the bound of an AVL tree").isLessThanOrEqualTo(17);
+      entries.stream().filter(entry -> entry.value() % 256 != 0).forEach(tree::remove);
+      assertThat(tree.ranges()).hasSize(16);
+      assertThat(tree.height()).isLessThanOrEqualTo(5);
     }
   }
 
