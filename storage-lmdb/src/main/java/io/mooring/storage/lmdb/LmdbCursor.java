@@ -13,7 +13,7 @@ import org.lmdbjava.GetOp;
 /**
  * A cursor over a space. Where a long key starts, it descends into the nodes of {@link LongKeys}:
  * the root cursor stays on the row that leads to the first node, and a second cursor walks the
- * nodes.
+ * nodes. The path has a level for each 502 bytes of a key, so no method may recurse along it.
  */
 final class LmdbCursor implements StoreCursor {
 
@@ -65,7 +65,7 @@ final class LmdbCursor implements StoreCursor {
   }
 
   private boolean seekPlain(byte[] from) {
-    return root.get(transaction.key(from), GetOp.MDB_SET_RANGE) && settleInRoot();
+    return settle(root.get(transaction.key(from), GetOp.MDB_SET_RANGE));
   }
 
   private boolean seekLong(byte[] from) {
@@ -77,14 +77,14 @@ final class LmdbCursor implements StoreCursor {
       int wantedBytes = wanted.remaining();
       Cursor<ByteBuffer> cursor = node == LongKeys.ROOT ? root : nodes();
       if (!cursor.get(wanted, GetOp.MDB_SET_RANGE)) {
-        return node != LongKeys.ROOT && leaveNode();
+        return settle(false);
       }
       boolean exact =
           onward
               && cursor.key().remaining() == wantedBytes
               && cursor.key().mismatch(wanted.rewind()) < 0;
       if (!exact) {
-        return node == LongKeys.ROOT ? settleInRoot() : settleInNode();
+        return settle(true);
       }
       node = cursor.val().getLong(0);
       int end = offset + LongKeys.PLAIN_BYTES;
@@ -102,11 +102,9 @@ final class LmdbCursor implements StoreCursor {
     try {
       if (!placed) {
         placed = true;
-        ended = !(root.first() && settleInRoot());
-      } else if (path.isEmpty()) {
-        ended = !(nextInRoot() && settleInRoot());
+        ended = !settle(root.first());
       } else {
-        ended = !(nodes().next() ? settleInNode() : leaveNode());
+        ended = !settle(path.isEmpty() ? nextInRoot() : nodes().next());
       }
       return !ended;
     } catch (RuntimeException e) {
@@ -143,51 +141,58 @@ final class LmdbCursor implements StoreCursor {
     }
   }
 
-  /** Handles the current row of the root: it is either the next row or the way into a node. */
-  private boolean settleInRoot() {
-    if (shortKeys || rootKey().remaining() <= LongKeys.PLAIN_BYTES) {
-      return true;
+  /**
+   * Moves on to the first row that ends a key: into each node that a row leads to, and out of each
+   * node that has no further row.
+   *
+   * @param moved whether the cursor of the current level has found a row
+   * @return false at the end of the space
+   */
+  private boolean settle(boolean moved) {
+    boolean hasRow = moved;
+    while (true) {
+      if (path.isEmpty()) {
+        if (!hasRow || shortKeys || rootKey().remaining() <= LongKeys.PLAIN_BYTES) {
+          return hasRow;
+        }
+        settleRootCursor();
+        hasRow = enterNode(root, 0);
+      } else if (!hasRow || nodes().key().getLong(0) != currentNode()) {
+        hasRow = leaveNode();
+      } else if (nodes().key().remaining() > Long.BYTES + LongKeys.PLAIN_BYTES) {
+        hasRow = enterNode(nodes(), Long.BYTES);
+      } else {
+        return true;
+      }
     }
-    settleRootCursor();
-    return enterNode(root, 0);
   }
 
   private ByteBuffer rootKey() {
     return pageShown ? page.key() : root.key();
   }
 
-  /** Handles the current row of the node cursor, which may already belong to another node. */
-  private boolean settleInNode() {
-    Cursor<ByteBuffer> cursor = nodes();
-    if (cursor.key().getLong(0) != path.get(path.size() - 1).node()) {
-      return leaveNode();
-    }
-    if (cursor.key().remaining() <= Long.BYTES + LongKeys.PLAIN_BYTES) {
-      return true;
-    }
-    return enterNode(cursor, Long.BYTES);
+  private long currentNode() {
+    return path.get(path.size() - 1).node();
   }
 
+  /** Descends to the first row of the node that a cursor's row leads to; false without a row. */
   private boolean enterNode(Cursor<ByteBuffer> cursor, int fragmentOffset) {
     byte[] fragment = new byte[LongKeys.PLAIN_BYTES];
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
     path.add(new Level(node, fragment));
-    ByteBuffer first = transaction.emptyKey().putLong(node).flip();
-    return nodes().get(first, GetOp.MDB_SET_RANGE) ? settleInNode() : leaveNode();
+    return nodes().get(transaction.emptyKey().putLong(node).flip(), GetOp.MDB_SET_RANGE);
   }
 
-  /** Called at the end of a node: continues after the row that led to it. */
+  /** Ascends to the row after the one that led to the current node; false without a row. */
   private boolean leaveNode() {
     Level left = path.remove(path.size() - 1);
     if (path.isEmpty()) {
-      return nextInRoot() && settleInRoot();
+      return nextInRoot();
     }
-    long parent = path.get(path.size() - 1).node();
     ByteBuffer row =
-        transaction.emptyKey().putLong(parent).put(left.fragment()).put((byte) 0).flip();
-    boolean onward = nodes().get(row, GetOp.MDB_SET_RANGE) && nodes().next();
-    return onward ? settleInNode() : leaveNode();
+        transaction.emptyKey().putLong(currentNode()).put(left.fragment()).put((byte) 0).flip();
+    return nodes().get(row, GetOp.MDB_SET_RANGE) && nodes().next();
   }
 
   private Cursor<ByteBuffer> nodes() {

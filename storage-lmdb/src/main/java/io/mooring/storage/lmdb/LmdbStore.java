@@ -37,10 +37,15 @@ final class LmdbStore implements OrderedStore {
 
   static final long SMALLEST_MAP_BYTES = 1L << 30;
 
-  /** Largest number of open views, including those of the apply thread and the writer thread. */
-  private static final int MAX_READERS = 1024;
+  /** A member has a reader thread for each processor, or up to so many if it is embedded. */
+  private static final int EMBEDDED_READER_THREADS = 1024;
 
-  private static final int POOLED_READERS = 64;
+  /** Views of the threads whose number does not follow the processors, with a wide margin. */
+  private static final int OTHER_VIEWS = 256;
+
+  /** Read transactions that an idle store keeps. A busy one keeps as many as are in use. */
+  private static final int IDLE_POOL_SIZE = 64;
+
   private static final long CLOSE_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
   /** Number of commits between two checks for readers of processes that have died. */
@@ -90,7 +95,7 @@ final class LmdbStore implements OrderedStore {
             Env.create(proxy)
                 .setMapSize(mapBytes)
                 .setMaxDbs(Databases.COUNT)
-                .setMaxReaders(MAX_READERS)
+                .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
                 .open(directory.toFile(), PRIVATE_FILES, flags);
         try {
           return new LmdbStore(directory, env);
@@ -105,6 +110,11 @@ final class LmdbStore implements OrderedStore {
         mapBytes /= 2;
       }
     }
+  }
+
+  /** The largest number of open views: two for each reader thread. A slot takes 64 bytes. */
+  static int readerSlots(int processors) {
+    return 2 * Math.max(processors, EMBEDDED_READER_THREADS) + OTHER_VIEWS;
   }
 
   Path directory() {
@@ -181,26 +191,31 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** Returns the read transaction of a closed view to the pool. */
+  /** Returns the read transaction of a closed view to the pool, and trims the pool. */
   void giveBack(NativeTxn transaction) {
-    boolean pooled = false;
     try {
       transaction.txn.reset();
       lock.lock();
       try {
-        if (!closing && pool.size() < POOLED_READERS) {
-          pool.addLast(transaction);
-          pooled = true;
+        pool.addLast(transaction);
+        while (pool.size() > Math.max(IDLE_POOL_SIZE, users)) {
+          discard(pool.removeFirst());
         }
       } finally {
         lock.unlock();
       }
     } finally {
-      if (!pooled) {
-        transaction.txn.close();
-      }
       release();
     }
+  }
+
+  /**
+   * Frees a transaction that was reset, and its reader slot. lmdbjava aborts only a transaction
+   * that is ready; closing any other would leave its slot taken.
+   */
+  private static void discard(NativeTxn pooled) {
+    pooled.txn.renew();
+    pooled.txn.close();
   }
 
   /** Removes a user. The last user of a closing store closes the environment. */
@@ -220,11 +235,12 @@ final class LmdbStore implements OrderedStore {
   private void closeEnv() {
     if (!envClosed) {
       envClosed = true;
-      for (NativeTxn pooled : pool) {
-        pooled.txn.close();
+      try {
+        pool.forEach(LmdbStore::discard);
+      } finally {
+        pool.clear();
+        env.close();
       }
-      pool.clear();
-      env.close();
     }
   }
 

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -197,6 +198,25 @@ class LmdbStoreTest {
         assertThat(view.get(Space.META, new byte[] {1})).isNull();
       }
     }
+  }
+
+  @Test
+  @Covers("S13")
+  void burstsOfViewsLeaveNoReaderSlotTaken() {
+    int slots = LmdbStore.readerSlots(Runtime.getRuntime().availableProcessors());
+    try (LmdbStore store = open(false)) {
+      for (int burst = 0; burst < 3; burst++) {
+        List<StoreView> views = Stream.generate(store::view).limit(slots).toList();
+        assertThat(views).allMatch(view -> view.get(Space.META, new byte[] {1}) == null);
+        views.forEach(StoreView::close);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 64, 192, 4096})
+  void everyProcessorHasReaderSlots(int processors) {
+    assertThat(LmdbStore.readerSlots(processors)).isGreaterThan(2 * processors + 100);
   }
 
   @Test

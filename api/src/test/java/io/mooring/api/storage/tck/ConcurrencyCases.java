@@ -56,6 +56,25 @@ abstract class ConcurrencyCases extends MetamorphicCases {
   }
 
   /** Rows of small tables have no revision by which a read could leave out newer ones. */
+  /** Each reader thread of a member holds a snapshot, and there is one for each processor. */
+  @Test
+  void burstsOfSnapshotsUseNothingUp() {
+    store.put("key", "value").commit();
+    for (int burst = 0; burst < 20; burst++) {
+      List<Snapshot> snapshots = new ArrayList<>();
+      try {
+        while (snapshots.size() < 400) {
+          snapshots.add(engine().snapshot());
+        }
+        assertThat(snapshots)
+            .allMatch(open -> open.get(bytes("key"), store.revision(), true) != null);
+      } finally {
+        snapshots.forEach(Snapshot::close);
+      }
+    }
+    assertThat(engine().stats().openSnapshots()).isZero();
+  }
+
   @Test
   @Covers("M11")
   @Timeout(300)

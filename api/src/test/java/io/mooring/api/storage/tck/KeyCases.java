@@ -21,6 +21,9 @@ abstract class KeyCases extends CompactionCases {
 
   private static final byte[] FIRST = {};
 
+  /** The highest value of the setting {@code max-request-bytes}. */
+  private static final int LARGEST_REQUEST_BYTES = 64 << 20;
+
   @Test
   @Covers("S15")
   void shortKeysAndRuns() {
@@ -95,6 +98,33 @@ abstract class KeyCases extends CompactionCases {
       }
     }
     exerciseKeys(keys);
+  }
+
+  /** No stack is deep enough for an engine that recurses along a key. */
+  @Test
+  @Covers({"S13", "S15"})
+  void theLargestKeyAndTheLargestValueSurviveARestart() {
+    int bytes = Volume.of(8 << 20, LARGEST_REQUEST_BYTES);
+    byte[] key = run('k', bytes);
+    byte[] value = new byte[bytes];
+    new Random(31).nextBytes(value);
+    store.put("a", "before").put("z", "after");
+    store.next().put(key, 0, bytes("of the key")).commit();
+    store.next().put(bytes("v"), 0, value).commit();
+    // Only a compaction makes sure that the engine has put both in their final places.
+    store.commit(store.revision());
+    reclaimTo(store.revision());
+    engine().sync();
+    reopen();
+    try (Snapshot snapshot = engine().snapshot()) {
+      assertRange(snapshot, store.model(), FIRST, null, store.revision());
+      assertRange(snapshot, store.model(), key, bytes("l"), store.revision());
+      assertRange(snapshot, store.model(), run('k', bytes + 1), bytes("v"), store.revision());
+    }
+    store.next().delete(key).delete(bytes("v")).commit();
+    store.put("z", "later").commit(store.revision());
+    reclaimTo(store.revision());
+    assertEqualsModel(engine(), store.model());
   }
 
   @Test
