@@ -200,7 +200,7 @@ final class BenchOptions {
     return parent == null ? file : parent;
   }
 
-  private boolean has(String name) {
+  boolean has(String name) {
     return values.containsKey(name);
   }
 

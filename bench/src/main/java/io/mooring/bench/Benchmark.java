@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,7 @@ public final class Benchmark {
    *
    * @param options values by the names of the options, without dashes
    * @param commandLine what the page gives as the way to repeat the run
+   * @param ignored takes each option that has no effect, and the reason
    * @throws IllegalArgumentException names the load or option that is wrong, and what is allowed
    */
   public static void run(
@@ -81,13 +83,14 @@ public final class Benchmark {
       Map<String, String> options,
       String commandLine,
       Program program,
-      PrintStream out)
+      PrintStream out,
+      BiConsumer<String, String> ignored)
       throws IOException {
     Benchmark benchmark =
         new Benchmark(
             BenchOptions.of(loads, options, program.engines()), commandLine, program, out);
     try (benchmark.interruption) {
-      benchmark.run();
+      benchmark.run(ignored);
     }
   }
 
@@ -159,7 +162,7 @@ public final class Benchmark {
   /** One set of servers with its loads. A growth curve has several. */
   private record Step(BenchOptions options, List<Workload> workloads) {}
 
-  private void run() throws IOException {
+  private void run(BiConsumer<String, String> ignored) throws IOException {
     Report report;
     try (Connector connector = new Connector(options.threads(), options.credentials())) {
       Disk disk = Disk.under(dataDirectory);
@@ -172,6 +175,8 @@ public final class Benchmark {
                     .map(name -> Workload.named(name, step, connector, disk, progress))
                     .toList()));
       }
+      // Only now, since a mistyped load uses none of the options that were meant for it.
+      IgnoredOptions.find(options, program.engines()).forEach(ignored);
       out.printf(
           "Measures %s under %s in about %s. Ctrl-C ends it and leaves nothing behind.%n",
           count(targetCount(), "target"),

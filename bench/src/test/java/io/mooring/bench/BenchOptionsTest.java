@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +28,7 @@ class BenchOptionsTest {
     Map<String, String> values = new HashMap<>();
     String[] parts = line.split(" ?--", -1);
     if (!parts[0].isEmpty()) {
-      loads.add(parts[0]);
+      loads.addAll(List.of(parts[0].split(" ", -1)));
     }
     for (int i = 1; i < parts.length; i++) {
       String[] option = parts[i].split("[ =]", 2);
@@ -107,6 +112,66 @@ class BenchOptionsTest {
   void namesTheWrongPartOfALoad(String load, String message) {
     assertThatThrownBy(() -> Mix.parse(load, KeySpace.of(100, 256, 8)))
         .hasMessageContaining(message);
+  }
+
+  private static Map<String, String> ignored(String line) {
+    return IgnoredOptions.find(parse(line), ENGINES);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          put --watchers 5 --idle 1           | --watchers, --idle
+          put watch --watchers 5              | ''
+          registry --members 3 --to leader    | --to
+          quiet --keys 100 --warm-up 1        | --keys, --warm-up
+          size --rounds 2                     | --rounds
+          consul --watchers 5                 | ''
+          consul --watchers 5 --jobs writes   | --watchers
+          put --to leader                     | --to
+          put --to leader --members 1,3       | ''
+          put --user a:b                      | --user
+          put --endpoints a --cacert pom.xml  | --cacert
+          put --endpoints https://a --cacert pom.xml --user a:b | ''
+          put --endpoints a --engine-option a=1 | --engine-option
+          catalogue --engine-option lmdb.a=1,rocksdb.b=2 | --engine-option for rocksdb
+          put eureka --engines lmdb,memory    | ''
+          """)
+  void namesTheOptionsWithoutEffect(String line, String options) {
+    assertThat(String.join(", ", ignored(line).keySet())).isEqualTo(options);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          put --watchers 10,100        | --watchers has no effect: it is not used by put
+          size --endpoints a           | --endpoints has no effect: it is not used by size
+          eureka --engines lmdb,memory | --engines: name only one for eureka
+          """)
+  void refusesARunThatWouldNotShowWhatIsAskedFor(String line, String message) {
+    assertThatThrownBy(() -> ignored(line)).hasMessage(message);
+  }
+
+  @Test
+  void everyOptionOfThePublishedReportsHasAnEffect() throws IOException {
+    List<Path> reports;
+    try (Stream<Path> files = Files.list(Path.of("../docs/reports"))) {
+      reports = files.filter(file -> file.toString().endsWith(".json")).toList();
+    }
+    assertThat(reports).isNotEmpty();
+    for (Path report : reports) {
+      String command = new JsonObject(Files.readString(report)).getString("command");
+      String line =
+          command
+              .replaceFirst(".*mooring bench ?", "")
+              .replaceAll(" ?--(against|output)[= ]\\S+", "")
+              .replaceAll("--peer[= ]\\S+", "--peer=pom.xml"); // any file that exists
+      assertThat(ignored(line)).as(command).isEmpty();
+    }
   }
 
   @Test

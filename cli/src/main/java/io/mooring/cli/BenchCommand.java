@@ -107,7 +107,7 @@ final class BenchCommand implements Command {
         new Benchmark.Program(
             List.copyOf(Program.engineNames()), Program.javaCommand(), Version.MOORING);
     try {
-      Benchmark.run(loads, options, line, program, invocation.out());
+      Benchmark.run(loads, options, line, program, invocation.out(), invocation::noteIgnored);
       return 0;
     } catch (IllegalArgumentException e) {
       throw UsageException.invalid("bench: " + e.getMessage());

@@ -88,7 +88,12 @@ public final class Commands {
    * @return as {@link Command#run}, whose exceptions pass
    */
   public static int run(List<String> words, Invocation invocation) {
-    return Parser.parse(model(words.get(0)), words).run(invocation);
+    CommandLine program = model(words.get(0));
+    Command command = Parser.parse(program, words);
+    for (String option : Parser.overriddenOptions(program)) {
+      invocation.noteIgnored("an earlier " + option, "the last one counts");
+    }
+    return command.run(invocation);
   }
 
   /** Returns the model of the whole program. */

@@ -60,7 +60,11 @@ final class ConfigCommand {
 
     @Override
     public int run(Invocation invocation) {
-      show(flags, invocation.environment(), Plugins.engines(), invocation.out());
+      CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
+      if (parsed.action() == CommandLineParser.Action.VERSION) {
+        invocation.noteIgnored("--version", "it is no setting; see mooring version");
+      }
+      show(parsed, invocation.environment(), Plugins.engines(), invocation.out());
       return 0;
     }
   }
@@ -90,8 +94,10 @@ final class ConfigCommand {
   }
 
   private static void show(
-      List<String> flags, Map<String, String> environment, Engines engines, PrintStream out) {
-    CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
+      CommandLineParser.Parsed parsed,
+      Map<String, String> environment,
+      Engines engines,
+      PrintStream out) {
     Settings settings = Settings.resolve(parsed.flags(), environment);
     NodeConfig config = NodeConfig.read(settings, engines.names());
     // This reads the data directory, which a user who only wants to look may not be allowed to.

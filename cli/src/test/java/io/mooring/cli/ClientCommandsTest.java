@@ -17,6 +17,9 @@ import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +29,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** get, put, del, watch, status and services, against one member. Each test has its own keys. */
 class ClientCommandsTest {
@@ -69,6 +76,55 @@ class ClientCommandsTest {
     assertThatThrownBy(() -> terminal.run("get one --rev 999999"))
         .isInstanceOf(StartException.class)
         .hasMessageContaining("future revision");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          get noted --prefix --count-only --limit 1 | --limit
+          get noted --sort-by value --order descend | --sort-by, --order
+          get noted --raw --print-value-only        | --print-value-only
+          get noted -w table                        | --write-out table
+          get noted --rev 1 -rev=0                  | an earlier --rev
+          get noted --password secret               | --password
+          get noted --cert a.crt --key a.key        | --cert, --key
+          get noted --insecure-skip-tls-verify      | --insecure-skip-tls-verify
+          auth who-can noted --key a.key            | --key
+          user add a --no-password --interactive    | --interactive
+          services -n test --catalogue-prefixes go-zero=a.rpc | a.rpc/ in --catalogue-prefixes
+          services --catalogue-prefixes go-zero=a.rpc -w table | ''
+          get noted --prefix --limit 1 --order descend | ''
+          get noted --rev 0 --rev 0 --insecure-skip-tls-verify=false | ''
+          member list -w table                      | ''
+          member hash -w table                      | ''
+          status -w table                           | ''
+          """)
+  void anOptionWithoutEffectIsNamedAndTheCommandGoesOn(String line, String options) {
+    terminal.output("put noted v");
+    terminal.output(line);
+    assertThat(String.join(", ", terminal.ignoredOptions())).isEqualTo(options);
+    assertThat(terminal.err()).doesNotContain("secret");
+  }
+
+  @Test
+  void aVariableWithoutEffectIsNotNamed() {
+    terminal.environment(
+        Map.of("ETCDCTL_ENDPOINTS", endpoint, "ETCDCTL_KEY", "a.key", "ETCDCTL_PASSWORD", "p"));
+    terminal.output("put ambient v");
+    assertThat(terminal.err()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"register db tcp://127.0.0.1:1", "deregister db a", "drain db a"})
+  @Timeout(15) // below the default for these calls
+  void theTimeoutAlsoLimitsCallsOfTheCatalogue(String line) throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "--endpoints=127.0.0.1:" + silent.getLocalPort();
+      assertThatThrownBy(() -> terminal.run(line, address, "--command-timeout=50ms"))
+          .hasMessageContaining("timed out");
+    }
   }
 
   @Test

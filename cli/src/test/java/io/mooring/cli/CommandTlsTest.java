@@ -8,6 +8,8 @@ import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.CertifiedKey;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -144,6 +146,28 @@ class CommandTlsTest {
         assertThat(terminal.output(page, certs + "/a")).containsIgnoringCase("<html");
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"health https://localhost:", "member list --endpoints=localhost:"})
+  void aCaThatVerifiesNothingIsNamed(String command) {
+    Terminal terminal = new Terminal();
+    terminal.output(
+        command + secure.clientPort(),
+        words("cacert=other.crt insecure-skip-tls-verify cert=ann.crt key=ann.key"));
+    assertThat(terminal.ignoredOptions()).containsExactly("the CA of --cacert");
+  }
+
+  @Test
+  void aDirectoryIsNamedOnlyIfAllItsFilesAreReplaced(@TempDir Path certs) throws IOException {
+    Files.copy(files.resolve("ca.crt"), certs.resolve("client-ca.crt"));
+    String command = "health https://127.0.0.1:" + secure.clientPort();
+    Terminal terminal = new Terminal();
+    terminal.output(command, words("cert=ann.crt key=ann.key", "--certs-dir=" + certs));
+    assertThat(terminal.err()).isEmpty();
+    terminal.output(
+        command, words("cacert=ca.crt cert=ann.crt key=ann.key", "--certs-dir=" + certs));
+    assertThat(terminal.ignoredOptions()).containsExactly("--certs-dir");
   }
 
   @Test

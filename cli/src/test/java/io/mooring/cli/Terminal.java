@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Runs commands in the process of a test, and keeps what they print. Their exceptions pass. */
 public final class Terminal {
@@ -120,6 +121,15 @@ public final class Terminal {
 
   public byte[] outBytes() {
     return out.toByteArray();
+  }
+
+  /** Returns the options that the commands have named as without effect. */
+  public List<String> ignoredOptions() {
+    return Pattern.compile("(?m)^mooring: (.+) has no effect: .+$")
+        .matcher(err())
+        .results()
+        .map(line -> line.group(1))
+        .toList();
   }
 
   public String err() {

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
     })
 final class HashCommand extends AdminCommand {
 
-  /** A member reads its whole store. */
+  /** The default for the hash itself, for which a member reads its whole store. */
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
 
   @Option(
@@ -44,6 +44,11 @@ final class HashCommand extends AdminCommand {
       paramLabel = "N",
       description = "the revision [the newest that all have]")
   private @Nullable String given;
+
+  @Override
+  protected boolean printsTable() {
+    return true;
+  }
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
@@ -94,8 +99,9 @@ final class HashCommand extends AdminCommand {
         .orElse(0);
   }
 
-  private static HashKVResponse hash(RemoteCluster cluster, String url, long revision) {
+  private HashKVResponse hash(RemoteCluster cluster, String url, long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
-    return await(cluster.transport().call(Call.of(Rpc.HASH_KV, request).at(url).timeout(TIMEOUT)));
+    return await(
+        cluster.transport().call(Call.of(Rpc.HASH_KV, request).at(url).timeout(timeout(TIMEOUT))));
   }
 }

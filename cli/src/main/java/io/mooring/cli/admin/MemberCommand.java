@@ -107,6 +107,11 @@ public final class MemberCommand {
   static final class ListMembers extends AdminCommand {
 
     @Override
+    protected boolean printsTable() {
+      return true;
+    }
+
+    @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       boolean hasLeader = await(cluster.client().cluster().status()).leaderId() != 0;
       Roster roster = hasLeader ? Roster.read(cluster) : Roster.readLocal(cluster);

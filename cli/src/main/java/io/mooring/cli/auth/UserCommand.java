@@ -84,6 +84,9 @@ public final class UserCommand {
     String read(Invocation invocation, String user) {
       boolean asks = !Boolean.FALSE.equals(interactive) && invocation.host().readsTerminal();
       if (!asks) {
+        if (Boolean.TRUE.equals(interactive)) {
+          invocation.noteIgnored("--interactive", "the standard input is no terminal");
+        }
         return checked(readLine(invocation.in()));
       }
       String password = checked(ask(invocation, "New password of " + SafeText.of(user) + ": "));
@@ -161,6 +164,10 @@ public final class UserCommand {
         user = user.substring(0, colon);
       }
       Values.checkName("USER", user);
+      if (input.interactive != null && (noPassword || password != null)) {
+        invocation.noteIgnored(
+            "--interactive", noPassword ? "the user gets no password" : "the password is given");
+      }
       Auth auth = cluster.client().auth();
       if (noPassword) {
         await(auth.addUserWithoutPassword(user));

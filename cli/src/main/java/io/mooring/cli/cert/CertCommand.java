@@ -7,7 +7,6 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.command.Values;
 import io.mooring.net.tls.TlsException;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,7 +53,8 @@ public final class CertCommand {
         description = "how long the certificates are valid, 1 to " + MAX_DAYS + " [365]")
     private String days = "365";
 
-    abstract void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+    abstract void run(
+        CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException;
 
     @Override
@@ -63,7 +63,7 @@ public final class CertCommand {
           new CertDirectory(root, cas == null ? root.resolve(CertDirectory.AUTHORITY) : cas);
       Duration validity = Duration.ofDays(Values.number("days", days, 1, MAX_DAYS));
       try {
-        run(directory, invocation.clock().instant(), validity, invocation.out());
+        run(directory, invocation.clock().instant(), validity, invocation);
         return 0;
       } catch (IOException e) {
         throw new StartException("cert: " + e);
@@ -89,9 +89,9 @@ public final class CertCommand {
     private List<String> members = new ArrayList<>();
 
     @Override
-    void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+    void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
-      new CertIssuer(directory, subjects(members, true), now, validity, out).members();
+      new CertIssuer(directory, subjects(members, true), now, validity, invocation.out()).members();
     }
   }
 
@@ -108,9 +108,13 @@ public final class CertCommand {
     private boolean newCa;
 
     @Override
-    void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+    void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
-      new CertIssuer(directory, subjects(names, false), now, validity, out).clients(newCa);
+      if (newCa && directory.hasCa(CertDirectory.CLIENT_CA)) {
+        invocation.noteIgnored("--new-ca", "the CA in " + directory.cas() + " exists, and signs");
+      }
+      new CertIssuer(directory, subjects(names, false), now, validity, invocation.out())
+          .clients(newCa);
     }
   }
 
@@ -121,9 +125,10 @@ public final class CertCommand {
     private List<String> names = new ArrayList<>();
 
     @Override
-    void run(CertDirectory directory, Instant now, Duration validity, PrintStream out)
+    void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
-      new CertRenewal(directory, now, validity).run(subjects(names, false).keySet(), out);
+      new CertRenewal(directory, now, validity)
+          .run(subjects(names, false).keySet(), invocation.out());
     }
   }
 

@@ -20,6 +20,8 @@ public abstract class ClientCommand implements Command {
   /** The exit code of a write that was sent and not answered. */
   private static final int OUTCOME_UNKNOWN = 4;
 
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
   @Option(
       names = {"-w", "--write-out"},
       order = 90,
@@ -32,7 +34,7 @@ public abstract class ClientCommand implements Command {
       order = 120,
       paramLabel = "DURATION",
       description = "for each call, such as 500ms or 1m [10s]")
-  private String timeout = "10s";
+  private @Nullable String timeout;
 
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
@@ -64,14 +66,26 @@ public abstract class ClientCommand implements Command {
     return format.equals("json");
   }
 
+  /** Whether the output that is not JSON is a table. */
+  protected boolean printsTable() {
+    return false;
+  }
+
+  /** Returns the time that the user allows for each call, or else a default. */
+  protected final Duration timeout(Duration otherwise) {
+    return timeout == null ? otherwise : Values.duration("command-timeout", timeout);
+  }
+
   @Override
   public final int run(Invocation invocation) {
-    // etcdctl's "table" is accepted, since the commands that have rows print a table anyway.
     if (!format.matches("simple|table|json")) {
       throw UsageException.invalid("write-out", format, "must be simple or json");
     }
-    Duration limit = Values.duration("command-timeout", timeout);
-    try (RemoteCluster cluster = connection.open(invocation, limit)) {
+    // etcdctl's "table" is accepted, since the commands that have rows print a table anyway.
+    if (format.equals("table") && !printsTable()) {
+      invocation.noteIgnored("--write-out table", "this command prints no table");
+    }
+    try (RemoteCluster cluster = connection.open(invocation, timeout(DEFAULT_TIMEOUT))) {
       try {
         return run(cluster, invocation);
       } catch (MooringException e) {

@@ -48,7 +48,12 @@ public final class ConnectionOptions extends TlsOptions {
    * @param timeout for each call
    */
   public RemoteCluster open(Invocation invocation, Duration timeout) {
-    return new RemoteCluster(completeValues(invocation), timeout);
+    RemoteCluster cluster = new RemoteCluster(completeValues(invocation), timeout);
+    noteIgnoredTls(invocation, cluster.tls());
+    if (password != null && cluster.login() == null) {
+      invocation.noteIgnored("--password", "there is no --user");
+    }
+    return cluster;
   }
 
   /** Returns one of the cluster's endpoints alone, for calls that must reach the same member. */

@@ -20,6 +20,16 @@ public record Invocation(
     Clock clock,
     Host host) {
 
+  /**
+   * Tells the user of an option that the command goes on without. Where that would give a result
+   * that was not asked for, a command throws a {@link UsageException} instead.
+   *
+   * @param option with its dashes, and without a value that may be secret
+   */
+  public void noteIgnored(String option, String reason) {
+    err.println("mooring: " + option + " has no effect: " + reason);
+  }
+
   /** What concerns the whole process. The defaults suit a command that shares it with others. */
   public interface Host {
 

@@ -50,7 +50,7 @@ public final class MemberHttp {
       throws IOException {
     HttpURLConnection request = (HttpURLConnection) new URL(url).openConnection(Proxy.NO_PROXY);
     request.setInstanceFollowRedirects(false);
-    request.setConnectTimeout(CONNECT_TIMEOUT_MS);
+    request.setConnectTimeout(Math.min(CONNECT_TIMEOUT_MS, timeoutMs));
     request.setReadTimeout(timeoutMs);
     ClientTls tls = cluster.tls();
     if (tls != null && request instanceof HttpsURLConnection secure) {

@@ -5,6 +5,7 @@ import io.mooring.config.Nearest;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -14,6 +15,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
@@ -107,6 +109,19 @@ public final class Parser {
       throw e.getCause() instanceof UsageException known ? known : refusal(command, describe(e));
     }
     return leaf;
+  }
+
+  /** Returns the options to which the line that was parsed gives more values than they keep. */
+  public static List<String> overriddenOptions(CommandLine program) {
+    List<String> names = new ArrayList<>();
+    for (ParseResult part = program.getParseResult(); part != null; part = part.subcommand()) {
+      for (OptionSpec option : part.matchedOptionsSet()) {
+        if (!option.isMultiValue() && Set.copyOf(option.originalStringValues()).size() > 1) {
+          names.add(option.longestName());
+        }
+      }
+    }
+    return names;
   }
 
   /**

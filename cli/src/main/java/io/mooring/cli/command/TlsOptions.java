@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -58,6 +59,49 @@ public class TlsOptions {
     values.computeIfPresent(
         ClientTls.SKIP_VERIFY, (name, text) -> String.valueOf(Values.isOn(name, text)));
     return values;
+  }
+
+  /**
+   * Names the flags that a connection does not use. Variables are set for all commands alike, so
+   * they are not named.
+   *
+   * @param tls of the connection; null if it has none
+   */
+  public final void noteIgnoredTls(Invocation invocation, @Nullable ClientTls tls) {
+    Map<String, String> flags = new HashMap<>();
+    put(flags, "cacert", cacert, Map.of());
+    put(flags, "cert", cert, Map.of());
+    put(flags, "key", key, Map.of());
+    put(flags, ClientTls.SKIP_VERIFY, skipVerify, Map.of());
+    noteIgnoredTls(invocation, tls, flags, "--");
+
+    Map<String, String> ofDirectory = new HashMap<>();
+    putDirectory(ofDirectory, directory == null ? "" : directory);
+    if (!ofDirectory.isEmpty() && flags.keySet().containsAll(ofDirectory.keySet())) {
+      invocation.noteIgnored("--certs-dir", "other options replace each of its files");
+    }
+  }
+
+  /**
+   * Names those of the given flags that a connection does not use.
+   *
+   * @param prefix what the command line has before their names
+   */
+  public static void noteIgnoredTls(
+      Invocation invocation, @Nullable ClientTls tls, Map<String, String> flags, String prefix) {
+    if (tls == null) {
+      String reason = "TLS is off without an https:// endpoint or " + prefix + "cacert";
+      Stream.of("cert", "key")
+          .filter(name -> !flags.getOrDefault(name, "").isEmpty())
+          .forEach(name -> invocation.noteIgnored(prefix + name, reason));
+      if ("true".equals(flags.get(ClientTls.SKIP_VERIFY))) {
+        invocation.noteIgnored(prefix + ClientTls.SKIP_VERIFY, reason);
+      }
+    } else if (!tls.verifies() && flags.containsKey("cacert")) {
+      // The option still turns TLS on.
+      invocation.noteIgnored(
+          "the CA of " + prefix + "cacert", ClientTls.SKIP_VERIFY + " accepts any certificate");
+    }
   }
 
   /** A directory without a client's certificate, such as a member's, only supplies the CA. */

@@ -3,6 +3,7 @@ package io.mooring.cli.importing;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.TlsOptions;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.io.PrintStream;
@@ -130,6 +131,10 @@ public final class ImportCommand implements Command {
     try (RemoteCluster source = sourceOptions.open(invocation);
         RemoteCluster target =
             new RemoteCluster(targetOptions(options), source.transport().timeout())) {
+      TlsOptions.noteIgnoredTls(invocation, target.tls(), targetOptions(Map.of()), "--to-");
+      if (password != null && target.login() == null) {
+        invocation.noteIgnored("--to-password", "there is neither --to-user nor --user");
+      }
       // A wrong address or option is an error now. Later, the source may be away for a while.
       StoreFollower.newestRevision(source);
       follow(source, target, switching::get, invocation.out());

@@ -66,6 +66,7 @@ public final class HealthCommand implements Command {
       throw UsageException.invalid(
           "health", url.toString(), "must be https for the options of TLS");
     }
+    options.noteIgnoredTls(invocation, tls);
     try {
       return ask(url, tls, invocation.out()) ? 0 : 1;
     } catch (IOException | IllegalArgumentException e) {

@@ -49,6 +49,11 @@ public final class StatusCommand extends ClientCommand {
   }
 
   @Override
+  protected boolean printsTable() {
+    return true;
+  }
+
+  @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     List<Answer> answers = new ArrayList<>(ask(cluster, cluster.endpoints()));
     // Without a leader nobody can tell the members, and the endpoints are all there is to show.

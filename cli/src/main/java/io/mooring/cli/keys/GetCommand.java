@@ -19,7 +19,9 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The command {@code mooring get}. */
 @CommandLine.Command(
@@ -31,6 +33,8 @@ import picocli.CommandLine.Option;
           + " \\xff. The exit code is 3 if a single KEY does not exist."
     })
 public final class GetCommand extends ClientCommand {
+
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Mixin private RangeOptions keys = new RangeOptions();
 
@@ -93,13 +97,14 @@ public final class GetCommand extends ClientCommand {
     }
     KeyRange range = keys.range();
     Get get = request(range);
+    boolean single = range.end().size() == 0;
+    noteIgnored(invocation, single);
     BlockingClient client = cluster.client().blocking();
     if (countOnly) {
       long count = client.execute(get.countOnly()).count();
       invocation.out().println(json() ? new JsonObject().put("count", count) : count);
       return 0;
     }
-    boolean single = range.end().size() == 0;
     // In the order of the keys, a range of any size comes page by page.
     Iterator<KeyValue> found =
         single || !sortBy.equalsIgnoreCase("key") || isDescending()
@@ -117,6 +122,19 @@ public final class GetCommand extends ClientCommand {
       }
     }
     return 0;
+  }
+
+  private void noteIgnored(Invocation invocation, boolean single) {
+    if (countOnly || single) {
+      String reason =
+          countOnly ? "--count-only counts all keys" : "KEY alone is one key; see --prefix";
+      Stream.of("--limit", "--sort-by", "--order")
+          .filter(spec.commandLine().getParseResult()::hasMatchedOption)
+          .forEach(option -> invocation.noteIgnored(option, reason));
+    }
+    if (valueOnly && raw) {
+      invocation.noteIgnored("--print-value-only", "--raw replaces it");
+    }
   }
 
   private Get request(KeyRange range) {

@@ -3,12 +3,14 @@ package io.mooring.cli.registry;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Controls an instance through the catalogue's API, which knows those of every protocol. */
-record ApiControl(RemoteCluster cluster, InstanceName name) implements InstanceControl {
+record ApiControl(RemoteCluster cluster, InstanceName name, Duration timeout)
+    implements InstanceControl {
 
   @Override
   public @Nullable String status() {
@@ -53,7 +55,7 @@ record ApiControl(RemoteCluster cluster, InstanceName name) implements InstanceC
   }
 
   private List<JsonObject> list(String route, Map<String, String> filter) {
-    return CatalogueHttp.list(cluster, route, name.service().namespace(), filter);
+    return CatalogueHttp.list(cluster, route, name.service().namespace(), filter, timeout);
   }
 
   private JsonObject post(String route, JsonObject arguments) {
@@ -61,7 +63,7 @@ record ApiControl(RemoteCluster cluster, InstanceName name) implements InstanceC
         .put("namespace", name.service().namespace().name())
         .put("service", service())
         .put("id", name.id());
-    return CatalogueHttp.post(cluster, route, arguments);
+    return CatalogueHttp.post(cluster, route, arguments, timeout);
   }
 
   private static List<String> texts(List<JsonObject> objects, String field) {

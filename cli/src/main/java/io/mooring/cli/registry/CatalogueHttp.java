@@ -16,7 +16,9 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,10 +28,10 @@ import org.jspecify.annotations.Nullable;
 final class CatalogueHttp {
 
   /** For what a member knows by itself. */
-  private static final int LOCAL_TIMEOUT_MS = 3_000;
+  private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(3);
 
-  /** For what needs a leader. A member answers within 15 s, if only with an error. */
-  private static final int QUORUM_TIMEOUT_MS = 20_000;
+  /** The default for what needs a leader. A member answers within 15 s, if only with an error. */
+  static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(20);
 
   private CatalogueHttp() {}
 
@@ -41,7 +43,7 @@ final class CatalogueHttp {
    */
   static Optional<List<String>> prefixes(RemoteCluster cluster) {
     try {
-      Answer answer = call(cluster, "prefixes", null, LOCAL_TIMEOUT_MS);
+      Answer answer = askPrefixes(cluster);
       if (answer.body().getValue("prefixes") instanceof JsonArray entries) {
         return Optional.of(entries.stream().map(String::valueOf).toList());
       }
@@ -56,11 +58,15 @@ final class CatalogueHttp {
   /** Returns whether the API asks for a token or a password, and the command has none. */
   static boolean refusesLogin(RemoteCluster cluster) {
     try {
-      return call(cluster, "prefixes", null, LOCAL_TIMEOUT_MS).status()
-          == HttpURLConnection.HTTP_UNAUTHORIZED;
+      return askPrefixes(cluster).status() == HttpURLConnection.HTTP_UNAUTHORIZED;
     } catch (IOException e) {
       return false; // the calls that follow report a cluster that does not answer
     }
+  }
+
+  private static Answer askPrefixes(RemoteCluster cluster) throws IOException {
+    Duration timeout = Collections.min(List.of(LOCAL_TIMEOUT, cluster.transport().timeout()));
+    return call(cluster, "prefixes", null, timeout);
   }
 
   /**
@@ -70,13 +76,17 @@ final class CatalogueHttp {
    * @throws StartException as {@link #post} does
    */
   static List<JsonObject> list(
-      RemoteCluster cluster, String route, Namespace namespace, Map<String, String> filter) {
+      RemoteCluster cluster,
+      String route,
+      Namespace namespace,
+      Map<String, String> filter,
+      Duration timeout) {
     StringBuilder first = new StringBuilder("?limit=1000&namespace=" + namespace.name());
     filter.forEach((name, value) -> first.append(parameter(name, value)));
     List<JsonObject> items = new ArrayList<>();
     String query = first.toString();
     while (true) {
-      JsonObject page = require(cluster, route, query, null);
+      JsonObject page = require(cluster, route, query, null, timeout);
       page.getJsonArray(route).forEach(item -> items.add((JsonObject) item));
       if (!(page.getValue("nextPage") instanceof String next)) {
         return items;
@@ -94,15 +104,19 @@ final class CatalogueHttp {
    *
    * @throws StartException with the member's reason if it refuses, or if none answers
    */
-  static JsonObject post(RemoteCluster cluster, String route, JsonObject body) {
-    return require(cluster, route, "", body);
+  static JsonObject post(RemoteCluster cluster, String route, JsonObject body, Duration timeout) {
+    return require(cluster, route, "", body, timeout);
   }
 
   private static JsonObject require(
-      RemoteCluster cluster, String route, String query, @Nullable JsonObject body) {
+      RemoteCluster cluster,
+      String route,
+      String query,
+      @Nullable JsonObject body,
+      Duration timeout) {
     String subject = body == null ? "" : route + ": ";
     try {
-      Answer answer = call(cluster, route + query, body, QUORUM_TIMEOUT_MS);
+      Answer answer = call(cluster, route + query, body, timeout);
       if (answer.status() != HttpURLConnection.HTTP_OK) {
         throw new StartException(subject + SafeText.message(reason(answer)));
       }
@@ -126,8 +140,10 @@ final class CatalogueHttp {
   }
 
   private static Answer call(
-      RemoteCluster cluster, String route, @Nullable JsonObject body, int timeoutMs)
+      RemoteCluster cluster, String route, @Nullable JsonObject body, Duration timeout)
       throws IOException {
+    // For the JDK, 0 is no timeout at all.
+    int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
     IOException failure = new IOException("the catalogue's API is not called over a Unix socket");
     for (String url : cluster.endpoints()) {
       try {

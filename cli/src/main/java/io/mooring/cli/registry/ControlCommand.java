@@ -141,7 +141,8 @@ public abstract class ControlCommand extends ClientCommand {
       throw UsageException.invalid(command + ": NAME and ID must not be empty");
     }
     InstanceName name = new InstanceName(new ServiceName(namespace.get(), service), id);
-    InstanceControl control = InstanceControl.of(cluster, name, Instant.now());
+    InstanceControl control =
+        InstanceControl.of(cluster, name, Instant.now(), timeout(CatalogueHttp.QUORUM_TIMEOUT));
     if (control.status() == null && !(command.equals("undrain") && control.hasOrphanedDrain())) {
       invocation.err().println("mooring: " + describeAbsence(control));
       if (control instanceof KeyControl) {

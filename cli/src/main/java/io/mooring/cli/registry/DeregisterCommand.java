@@ -34,7 +34,8 @@ public final class DeregisterCommand extends ClientCommand {
         CatalogueHttp.post(
             cluster,
             "deregister",
-            JsonObject.of("namespace", namespace.get().name(), "service", name, "id", id));
+            JsonObject.of("namespace", namespace.get().name(), "service", name, "id", id),
+            timeout(CatalogueHttp.QUORUM_TIMEOUT));
     if (!answer.getBoolean("deleted")) {
       invocation.err().println("mooring: no such instance: " + SafeText.of(name + " " + id));
       return NOT_FOUND;

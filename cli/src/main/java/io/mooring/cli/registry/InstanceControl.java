@@ -4,6 +4,7 @@ import io.mooring.catalogue.InstanceName;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.tls.ClientTls;
 import io.vertx.core.json.JsonObject;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,13 +18,16 @@ interface InstanceControl {
   /**
    * Uses the catalogue's API, unless the login is a certificate. No API over HTTP takes one for a
    * user, since a proxy's certificate would give its name to all of the proxy's clients.
+   *
+   * @param timeout for each call of the catalogue's API
    */
-  static InstanceControl of(RemoteCluster cluster, InstanceName name, Instant now) {
+  static InstanceControl of(
+      RemoteCluster cluster, InstanceName name, Instant now, Duration timeout) {
     ClientTls tls = cluster.tls();
     String user = tls == null || cluster.login() != null ? null : tls.certificateUser();
     return user != null && CatalogueHttp.refusesLogin(cluster)
         ? new KeyControl(cluster, name, user, now)
-        : new ApiControl(cluster, name);
+        : new ApiControl(cluster, name, timeout);
   }
 
   /** Returns the instance's status, such as {@code UP}; null if it is not registered. */

@@ -101,7 +101,9 @@ public final class RegisterCommand extends ClientCommand {
             .put("metadata", new JsonObject(new TreeMap<>(metadata)))
             .put("lease", lease)
             .put("checks", checks());
-    JsonObject instance = CatalogueHttp.post(cluster, "register", body).getJsonObject("instance");
+    JsonObject instance =
+        CatalogueHttp.post(cluster, "register", body, timeout(CatalogueHttp.QUORUM_TIMEOUT))
+            .getJsonObject("instance");
     if (instance == null) {
       invocation.err().println("mooring: the instance is stored, but the catalogue is full");
       return 1;

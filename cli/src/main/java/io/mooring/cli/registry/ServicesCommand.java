@@ -54,6 +54,11 @@ public final class ServicesCommand extends ClientCommand {
   private record Row(String service, Instance instance) {}
 
   @Override
+  protected boolean printsTable() {
+    return true;
+  }
+
+  @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     if (name != null && (name.isEmpty() || name.chars().anyMatch(Character::isISOControl))) {
       throw UsageException.invalid("services: a name must not be empty or have control characters");
@@ -62,8 +67,11 @@ public final class ServicesCommand extends ClientCommand {
         prefixes == null
             ? CatalogueHttp.prefixes(cluster)
             : Optional.of(Stream.of(prefixes.split(",", -1)).filter(it -> !it.isEmpty()).toList());
-    RemoteCatalogue catalogue =
-        RemoteCatalogue.read(cluster, sources(added.orElse(List.of())), namespace.get(), name);
+    List<Source> sources = sources(added.orElse(List.of()));
+    if (prefixes != null) {
+      noteIgnoredPrefixes(sources, invocation);
+    }
+    RemoteCatalogue catalogue = RemoteCatalogue.read(cluster, sources, namespace.get(), name);
     if (added.isEmpty()) {
       invocation
           .err()
@@ -93,6 +101,17 @@ public final class ServicesCommand extends ClientCommand {
     return CatalogueSettings.sources(
         entries,
         rule -> UsageException.invalid("catalogue-prefixes", String.join(",", entries), rule));
+  }
+
+  private void noteIgnoredPrefixes(List<Source> sources, Invocation invocation) {
+    List<Source> defaults = sources(List.of());
+    for (Source source : sources) {
+      if (!defaults.contains(source) && !source.isIn(namespace.get().keys())) {
+        invocation.noteIgnored(
+            SafeText.of(source.prefix()) + " in --catalogue-prefixes",
+            "a namespace has only the prefixes that begin with /");
+      }
+    }
   }
 
   private static void warn(RemoteCatalogue catalogue, PrintStream err) {

@@ -8,6 +8,7 @@ import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.process.Program;
+import io.mooring.config.EngineOptions;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import io.mooring.member.bootstrap.BackupRestore;
@@ -125,6 +126,7 @@ final class RestoreCommand implements Command {
               + " not applicable to Mooring");
     }
     NodeConfig config = member(invocation.environment());
+    noteOptionsOfOtherEngines(config, invocation);
     long startedNs = System.nanoTime();
     byte[] digest = digest(file, !skipHashCheck);
     Restored restored = new BackupRestore(config, revisions, progress(err)).run(file, digest);
@@ -153,6 +155,20 @@ final class RestoreCommand implements Command {
               + " between etcd and Mooring even though all keys are the same");
     }
     return 0;
+  }
+
+  /** A configuration file may well have options for all engines, so only flags are named. */
+  private void noteOptionsOfOtherEngines(NodeConfig config, Invocation invocation) {
+    if (engineOptions.isEmpty()) {
+      return;
+    }
+    for (EngineOptions.Entry entry : config.disk().engineOptions().entries()) {
+      if (!entry.engine().isEmpty() && !entry.engine().equals(config.engine())) {
+        invocation.noteIgnored(
+            "--engine-option " + entry.engine() + "." + entry.name(),
+            "the engine is " + config.engine());
+      }
+    }
   }
 
   private String startFlags(NodeConfig config) {

@@ -46,6 +46,15 @@ class CertCommandTest {
   }
 
   @Test
+  void aRequestForANewCaBesideAnOldOneIsNamed() {
+    Terminal terminal = new Terminal();
+    terminal.output("cert client ann --new-ca", "--dir=" + temp.resolve("certs"));
+    assertThat(terminal.err()).isEmpty();
+    terminal.output("cert client bob --new-ca", "--dir=" + temp.resolve("certs"));
+    assertThat(terminal.ignoredOptions()).containsExactly("--new-ca");
+  }
+
+  @Test
   void aWildcardStandsForAllMembers() throws Exception {
     cert("certs", "member", "all=*.mooring-members");
     assertThat(List.copyOf(read("certs/all/peer.crt").getSubjectAlternativeNames()))

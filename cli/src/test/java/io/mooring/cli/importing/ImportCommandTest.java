@@ -16,14 +16,24 @@ class ImportCommandTest {
 
   @Test
   void aSourceThatDoesNotAnswerIsAnErrorAtTheStart() throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
-    String source = "127.0.0.1:" + port;
+    String source = freeAddress();
     assertThatThrownBy(() -> terminal.run("import", "--endpoints", source, "--to", "127.0.0.1:1"))
         .isInstanceOf(StartException.class)
         .hasMessageContaining(source);
     assertThat(terminal.out()).isEmpty();
+  }
+
+  @Test
+  void optionsThatTheTargetDoesNotUseAreNamed() throws IOException {
+    String line = "import --endpoints %s --to %s --to-cert a --to-key b --to-password c";
+    String command = line.formatted(freeAddress(), freeAddress());
+    assertThatThrownBy(() -> terminal.run(command)).isInstanceOf(StartException.class);
+    assertThat(terminal.ignoredOptions()).containsExactly("--to-cert", "--to-key", "--to-password");
+  }
+
+  private static String freeAddress() throws IOException {
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return "127.0.0.1:" + free.getLocalPort();
+    }
   }
 }

@@ -288,6 +288,13 @@ class BackupRestoreTest {
     }
   }
 
+  @Test
+  void anOptionOfAnotherEngineIsNamed() {
+    String data = "--data-dir=" + directory.resolve("data");
+    assertThat(restore("memory", data, "--engine-option=lmdb.map-bytes=1GiB"))
+        .contains("--engine-option lmdb.map-bytes has no effect: the engine is memory");
+  }
+
   /** A file that cannot be restored leaves the target as it was. */
   @Test
   @Covers("B87")
