@@ -1,0 +1,51 @@
+package io.mooring.it.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.testing.Covers;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** Files that are damaged or lost while their member is stopped, and the others are under load. */
+@Tag("long")
+@EnabledOnOs(OS.LINUX)
+class DamagedFilesIT extends ProcessFaults {
+
+  @Test
+  @Covers("F18")
+  void damagedDataIsNeverServed() throws IOException {
+    for (FileDamage damage : FileDamage.values()) {
+      damage(random.nextInt(MEMBERS), true, damage);
+      for (int member = 0; member < MEMBERS; member++) {
+        damage(member, false, damage);
+      }
+    }
+    assertThat(counts).containsKey("damage reported");
+    judge();
+  }
+
+  @Test
+  @Covers("F20")
+  void aMemberThatHasLostADirectoryDoesNotStart() throws IOException {
+    for (int member = 0; member < MEMBERS; member++) {
+      stopCleanly(member);
+      Path root = cluster.dataDir(member).resolve("member");
+      for (String name : List.of("log", Files.readString(root.resolve("CURRENT")).strip())) {
+        Path away = Files.move(root.resolve(name), temp.resolve("away"));
+        cluster.restart(member);
+        assertThat(cluster.awaitEnd(member)).isNotZero();
+        assertThat(cluster.output(member)).contains("member/" + name + " is missing");
+        Files.move(away, root.resolve(name));
+        count("missing directories", 1);
+      }
+      restart(member);
+    }
+    judge();
+  }
+}

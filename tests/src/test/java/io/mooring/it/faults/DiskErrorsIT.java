@@ -1,0 +1,40 @@
+package io.mooring.it.faults;
+
+
+import io.mooring.api.testing.Covers;
+import io.mooring.it.cluster.SystemCallFaults.WriteFault;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** Syncs and writes that fail under load, in the log and in the files of each engine. */
+@Tag("long")
+@EnabledOnOs(OS.LINUX)
+class DiskErrorsIT extends ProcessFaults {
+
+  @Test
+  @Covers({"F15", "S2", "S12"})
+  void aFailedSyncEndsTheMember() {
+    for (int member = 0; member < MEMBERS; member++) {
+      failSync(member, SEGMENTS);
+      failSync(member, ENGINE_FILES.get(member));
+    }
+    failSync(LMDB, "log");
+    failSync(ROCKSDB, "engine-?");
+    failSync(MEMORY, "engine-?");
+    judge();
+  }
+
+  @Test
+  @Covers({"F16", "S3"})
+  void aBadWriteIsCompletedOrEndsTheMember() {
+    for (int member = 0; member < MEMBERS; member++) {
+      for (WriteFault fault : WriteFault.values()) {
+        failWrites(member, SEGMENTS, fault);
+        failWrites(member, ENGINE_FILES.get(member), fault);
+      }
+    }
+    judge();
+  }
+}
