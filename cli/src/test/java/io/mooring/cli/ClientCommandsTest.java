@@ -197,9 +197,13 @@ class ClientCommandsTest {
   @Test
   void statusShowsEachMemberAndEachEndpointThatDoesNotAnswer() {
     assertThat(terminal.output("status").lines().skip(1))
-        .singleElement()
-        .asString()
-        .matches("default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB");
+        .satisfiesExactly(
+            row ->
+                assertThat(row)
+                    .matches(
+                        "default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB +memory"),
+            gap -> assertThat(gap).isEmpty(),
+            last -> assertThat(last).endsWith("the cluster survives no failure."));
     JsonObject status = json("status");
     assertThat(status.getString("role")).isEqualTo("leader");
     assertThat(status.getString("release")).isNotEmpty().isNotEqualTo(status.getString("version"));

@@ -7,6 +7,7 @@ import io.mooring.admission.SpaceQuota;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.ClusterReporter;
 import io.mooring.background.CorruptionCheck;
+import io.mooring.background.MembershipDangers;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.background.SampleFile;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  *                   {@link CorruptionCheck}   leader: lets the members compare their states
  *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
  *                   {@link PinExpiry}         ends reads that keep old revisions for too long
+ *                   {@link MembershipDangers} warns of missing voters and lasting learners
  *                   {@link RemovalWatch}      notices that the cluster has removed this member
  * </pre>
  */
@@ -98,6 +100,8 @@ final class BackgroundTasks {
             quota.bytes(),
             () -> quota.usedBytes(core.apply().view()),
             core.disk()::isFull);
+    MembershipDangers dangers =
+        new MembershipDangers(loop, raft, raft.links(), memberId, core.names(), core.dangers());
     List<Task> whileServing = new ArrayList<>();
     whileServing.add(new Task(reporter::serving, reporter::stop));
     compaction = compaction(loop, raft, admission, memberId, core.config().compaction());
@@ -108,6 +112,7 @@ final class BackgroundTasks {
     whileServing.add(new Task(corruption::start, corruption::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(space::start, space::stop));
+    whileServing.add(new Task(dangers::start, dangers::stop));
     leases =
         new LeaseExpiry(loop, raft, admission, memberId, timing, core.apply().meter()::expiryNs);
     enableGuard(loop, leases);

@@ -5,6 +5,7 @@ import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
@@ -231,9 +232,20 @@ public final class MemberCore {
     undeployRaft = loops.deploy(raft, "Raft");
     apply.start();
     FirstElection.hasten(this);
-    RaftMetrics.register(metrics, info.memberId(), raft(), raft().links().meter());
+    RaftMetrics.register(metrics, info.memberId(), raft(), raft().links(), this::isLearner);
     PeerMetrics.register(metrics, info.memberId(), apply::view, network().meters());
     SnapshotMetrics.register(metrics, Check.present(snapshots, "not started").meter());
+  }
+
+  /** A member that joins is a learner before it has received the table that says so. */
+  private boolean isLearner() {
+    Member self = apply.view().members().get(info.memberId());
+    if (self != null) {
+      return self.getIsLearner();
+    }
+    return storage.directories().isJoining()
+        || storage.bootstrap().members().stream()
+            .anyMatch(member -> member.getID() == info.memberId() && member.getIsLearner());
   }
 
   /**

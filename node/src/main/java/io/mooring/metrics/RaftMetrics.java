@@ -1,8 +1,11 @@
 package io.mooring.metrics;
 
 import io.mooring.raft.Consensus;
+import io.mooring.raft.FailureTolerance;
+import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftMeter;
 import io.mooring.raft.RaftStatus;
+import java.util.function.BooleanSupplier;
 
 /**
  * Leadership, and the progress of the log. Some totals are gauges, because etcd has them as gauges.
@@ -12,7 +15,13 @@ public final class RaftMetrics {
   private RaftMetrics() {}
 
   /** Registers the metrics of a member. */
-  public static void register(Registrar metrics, long memberId, Consensus raft, RaftMeter meter) {
+  public static void register(
+      Registrar metrics,
+      long memberId,
+      Consensus raft,
+      MemberLinks links,
+      BooleanSupplier isLearner) {
+    RaftMeter meter = links.meter();
     metrics.gauge(
         "etcd_server_has_leader",
         "Whether a leader is known.",
@@ -24,7 +33,11 @@ public final class RaftMetrics {
     metrics.gauge(
         "etcd_server_is_learner",
         "Whether this member is a learner.",
-        () -> raft.view().members().isLearner(memberId) ? 1 : 0);
+        () -> isLearner.getAsBoolean() ? 1 : 0);
+    metrics.gauge(
+        "mooring_failure_tolerance",
+        "Voting members that may still fail, by this member's connections.",
+        () -> FailureTolerance.seenBy(memberId, raft.view().members(), links).failures());
     metrics.counter(
         "etcd_server_leader_changes_seen_total",
         "Leader changes seen.",

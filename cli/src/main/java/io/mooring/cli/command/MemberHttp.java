@@ -10,10 +10,11 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URL;
+import java.nio.charset.StandardCharsets;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
-/** Requests for the pages of a member that answer with JSON. Its methods block. */
+/** Requests for the pages of a member. Its methods block. */
 public final class MemberHttp {
 
   private static final int MAX_BYTES = 64 << 20;
@@ -42,6 +43,13 @@ public final class MemberHttp {
           in == null ? new JsonObject() : new JsonObject(Buffer.buffer(in.readNBytes(MAX_BYTES))));
     } catch (DecodeException e) {
       return new Answer(status, new JsonObject());
+    }
+  }
+
+  /** Sends a GET for a page of text, and fails unless that succeeds. */
+  public static String text(HttpURLConnection request) throws IOException {
+    try (InputStream in = request.getInputStream()) {
+      return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
     }
   }
 

@@ -12,17 +12,27 @@ public final class MemberText {
 
   /** Returns leader, follower, learner or "no leader". */
   public static String role(MemberStatus status) {
-    if (status.isLearner()) {
+    return role(status.isLearner(), status.leaderId() != 0, status.leaderId() == status.memberId());
+  }
+
+  /** Like {@link #role(MemberStatus)}, for a member whose status is not at hand. */
+  public static String role(boolean learner, boolean hasLeader, boolean leads) {
+    if (learner) {
       return "learner";
     }
-    if (status.leaderId() == 0) {
+    if (!hasLeader) {
       return "no leader";
     }
-    return status.leaderId() == status.memberId() ? "leader" : "follower";
+    return leads ? "leader" : "follower";
   }
 
   /** Returns the size of the store with its unit. */
   public static String size(MemberStatus status) {
-    return String.format(Locale.ROOT, "%.1f MiB", status.sizeBytes() / MIB);
+    return size(status.sizeBytes());
+  }
+
+  /** Returns a size with its unit. */
+  public static String size(long bytes) {
+    return String.format(Locale.ROOT, "%.1f MiB", bytes / MIB);
   }
 }

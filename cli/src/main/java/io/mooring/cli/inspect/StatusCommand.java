@@ -2,18 +2,17 @@ package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
+import io.mooring.cli.inspect.PublicPages.Build;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Member;
 import io.mooring.client.MemberStatus;
 import io.mooring.client.MooringException;
 import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.raft.FailureTolerance;
 import io.vertx.core.json.JsonObject;
-import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,25 +25,23 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "status",
     description = {
-      "Prints the role, release, revision and size of each member of a cluster.",
+      "Prints the role, release, revision, size and engine of each member.",
       "",
-      "It asks the endpoints, and the other members at their client URLs. The exit code is 1 if one"
-          + " does not answer, knows no leader or has an alarm."
+      "It asks the endpoints, and the other members at their client URLs. The last line says how"
+          + " many failures the cluster survives. The exit code is 1 if a member does not answer, knows no leader or has an alarm."
     })
 public final class StatusCommand extends ClientCommand {
 
-  private static final int VERSION_TIMEOUT_MS = 3_000;
-
   /** The answer of a member, or why there is none. */
   private record Answer(
-      String url, @Nullable MemberStatus status, @Nullable RuntimeException failure) {
+      String url, @Nullable MemberState status, @Nullable RuntimeException failure) {
 
     boolean isOf(Member member) {
-      return status == null ? member.clientUrls().contains(url) : status.memberId() == member.id();
+      return status == null ? member.clientUrls().contains(url) : status.id() == member.id();
     }
 
     boolean hasLeader() {
-      return status != null && status.leaderId() != 0;
+      return status != null && status.hasLeader();
     }
   }
 
@@ -70,20 +67,29 @@ public final class StatusCommand extends ClientCommand {
     answers.sort(Comparator.comparing(answer -> name(answer, members)));
     List<String> problems = new ArrayList<>();
     Table table =
-        new Table("NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE");
+        new Table(
+            "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
+    FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, answers);
     for (Answer answer : answers) {
       List<String> errors = errors(answer, cluster);
       problems.addAll(errors);
-      String release = release(answer, cluster);
+      Build build =
+          answer.status == null ? Build.UNKNOWN : new PublicPages(cluster, answer.url).build();
       if (json()) {
-        JsonObject object = object(answer, members).put("release", release).put("errors", errors);
+        JsonObject object = object(answer, members, build).put("errors", errors);
+        if (tolerance != null) {
+          object.put("failure_tolerance", tolerance.failures());
+        }
         invocation.out().println(SafeText.json(object));
       } else {
-        table.add(row(answer, members, release));
+        table.add(row(answer, members, build));
       }
     }
     if (!json() && answers.stream().anyMatch(answer -> answer.status != null)) {
       invocation.out().print(table);
+      if (tolerance != null) {
+        invocation.out().println("\n" + tolerance.describe());
+      }
     }
     members.stream()
         .filter(member -> member.clientUrls().isEmpty())
@@ -105,33 +111,24 @@ public final class StatusCommand extends ClientCommand {
     List<Answer> answers = new ArrayList<>();
     for (int i = 0; i < urls.size(); i++) {
       try {
-        answers.add(new Answer(urls.get(i), BlockingClient.await(calls.get(i)), null));
+        answers.add(
+            new Answer(urls.get(i), MemberState.of(BlockingClient.await(calls.get(i))), null));
       } catch (MooringException | IllegalArgumentException e) {
-        answers.add(new Answer(urls.get(i), null, e));
+        answers.add(
+            new Answer(urls.get(i), new PublicPages(cluster, urls.get(i)).stateWithoutLeader(), e));
       }
     }
     return answers;
   }
 
-  /**
-   * Returns the release of a member; empty if it cannot be known. The status has only the version
-   * of etcd's API, which stays the same from one release of Mooring to the next.
-   */
-  private static String release(Answer answer, RemoteCluster cluster) {
-    if (answer.status == null || !answer.url.startsWith("http")) {
-      return "";
-    }
-    try {
-      HttpURLConnection request =
-          MemberHttp.open(cluster, answer.url + "/version", VERSION_TIMEOUT_MS);
-      JsonObject page = MemberHttp.send(request, null).body();
-      if (page.getValue("mooring") instanceof String release) {
-        return release;
-      }
-      return page.getValue("etcdserver") instanceof String release ? "etcd-" + release : "";
-    } catch (IOException e) {
-      return ""; // with --listen-client-http-urls, this URL serves gRPC alone
-    }
+  /** Counts a voter as up if it answers and knows a leader. */
+  private static FailureTolerance tolerance(List<Member> members, List<Answer> answers) {
+    List<Member> voters = members.stream().filter(member -> !member.isLearner()).toList();
+    long up =
+        voters.stream()
+            .filter(voter -> answers.stream().anyMatch(it -> it.hasLeader() && it.isOf(voter)))
+            .count();
+    return new FailureTolerance(voters.size(), (int) up, members.size() - voters.size());
   }
 
   private static String name(Answer answer, List<Member> members) {
@@ -139,7 +136,7 @@ public final class StatusCommand extends ClientCommand {
   }
 
   private static List<String> errors(Answer answer, RemoteCluster cluster) {
-    MemberStatus status = answer.status;
+    MemberState status = answer.status;
     if (status == null) {
       RuntimeException failure =
           answer.failure instanceof MooringException known
@@ -153,37 +150,39 @@ public final class StatusCommand extends ClientCommand {
         .toList();
   }
 
-  private static List<String> row(Answer answer, List<Member> members, String release) {
-    MemberStatus status = answer.status;
+  private static List<String> row(Answer answer, List<Member> members, Build build) {
+    MemberState status = answer.status;
     if (status == null) {
       return List.of(name(answer, members), answer.url, "", "no answer");
     }
     return List.of(
         name(answer, members),
         answer.url,
-        Long.toHexString(status.memberId()),
-        MemberText.role(status),
-        release,
-        Long.toString(status.raftTerm()),
+        Long.toHexString(status.id()),
+        status.role(),
+        build.release(),
+        Long.toString(status.term()),
         Long.toString(status.revision()),
-        MemberText.size(status));
+        MemberText.size(status.sizeBytes()),
+        build.engine());
   }
 
-  private static JsonObject object(Answer answer, List<Member> members) {
+  private static JsonObject object(Answer answer, List<Member> members, Build build) {
     JsonObject object =
         new JsonObject().put("name", name(answer, members)).put("endpoint", answer.url);
-    MemberStatus status = answer.status;
-    return status == null
-        ? object
-        : object
-            .put("id", Long.toHexString(status.memberId()))
-            .put("cluster_id", Long.toHexString(status.clusterId()))
-            .put("role", MemberText.role(status))
-            .put("version", status.version())
-            .put("term", status.raftTerm())
-            .put("index", status.raftIndex())
-            .put("applied_index", status.raftAppliedIndex())
-            .put("revision", status.revision())
-            .put("size_bytes", status.sizeBytes());
+    MemberState status = answer.status;
+    if (status != null) {
+      object.put("id", Long.toHexString(status.id()));
+      status.clusterId().ifPresent(id -> object.put("cluster_id", Long.toHexString(id)));
+      object
+          .put("role", status.role())
+          .put("version", status.version())
+          .put("term", status.term())
+          .put("index", status.index())
+          .put("applied_index", status.appliedIndex())
+          .put("revision", status.revision())
+          .put("size_bytes", status.sizeBytes());
+    }
+    return object.put("release", build.release()).put("engine", build.engine());
   }
 }

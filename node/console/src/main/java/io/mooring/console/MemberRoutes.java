@@ -7,6 +7,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access.Need;
 import io.mooring.machine.cluster.AlarmTable;
+import io.mooring.raft.FailureTolerance;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
 import io.mooring.raft.TermHistory;
@@ -165,6 +166,9 @@ final class MemberRoutes {
         .put("term", raft.term())
         .put("terms", new JsonArray(links.terms().stream().map(MemberRoutes::json).toList()))
         .put("alarms", alarms)
+        .put(
+            "tolerance",
+            json(FailureTolerance.seenBy(parts.member().memberId(), view.members(), links)))
         .put("members", new JsonArray(rows));
   }
 
@@ -187,6 +191,14 @@ final class MemberRoutes {
     if (has != null && newest != null) {
       row.put("lag", Math.max(0, newest - has));
     }
+  }
+
+  private static JsonObject json(FailureTolerance tolerance) {
+    return new JsonObject()
+        .put("voters", tolerance.voters())
+        .put("up", tolerance.votersUp())
+        .put("quorum", tolerance.quorum())
+        .put("text", tolerance.describe());
   }
 
   private static JsonObject json(TermHistory.Term term) {

@@ -6,9 +6,9 @@ import io.mooring.eventloop.Periodic;
 import io.mooring.machine.cluster.MemberNames;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.Consensus;
+import io.mooring.raft.FailureTolerance;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -161,23 +161,20 @@ public final class ClusterReporter {
    * back, unless a quorum is reachable and the cause is another one.
    */
   private String reachableMembers() {
-    List<Long> voters = consensus.view().members().voters();
-    List<String> missing = new ArrayList<>();
-    for (long voter : voters) {
-      if (voter != memberId && links.connectedNs(voter) < 0) {
-        missing.add(names.of(voter));
-      }
-    }
-    if (voters.isEmpty()) {
+    MemberTable members = consensus.view().members();
+    FailureTolerance tolerance = FailureTolerance.seenBy(memberId, members, links);
+    if (tolerance.voters() == 0) {
       return "this member does not know the cluster yet";
     }
-    int count = voters.size() - missing.size();
-    int quorum = voters.size() / 2 + 1;
+    List<String> missing =
+        FailureTolerance.unreachableVoters(memberId, members, links).stream()
+            .map(names::of)
+            .toList();
     return "%d of %d members reachable, %d needed%s"
         .formatted(
-            count,
-            voters.size(),
-            quorum,
+            tolerance.votersUp(),
+            tolerance.voters(),
+            tolerance.quorum(),
             missing.isEmpty() ? "" : "; missing: " + String.join(", ", missing));
   }
 

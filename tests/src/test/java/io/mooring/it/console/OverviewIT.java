@@ -25,7 +25,8 @@ class OverviewIT {
         instance.put("endpoints", List.of("http://10.0.0.1:80")).encode());
 
     browser.visit(cluster.url((cluster.leader() + 1) % 3) + "/");
-    browser.awaitText(".verdict", "Healthy", "3 of 3 voting members up, 1 to spare");
+    browser.awaitText(
+        ".verdict", "Healthy", "3 of 3 voting members up: the cluster survives 1 failure");
     browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");
     browser.awaitText(".tiles", markup, "1 up");
     browser.find("mc-chart canvas");
@@ -68,7 +69,8 @@ class OverviewIT {
             const {findings} = await import('./pages/overview/health.js');
             const {render} = await import('lit');
             const MiB = 1024 ** 2;
-            const judge = (figures, alarms = []) => findings({alarms, members: [{id: 'a', name: 'm',
+            const judge = (figures, alarms = []) => findings({alarms,
+                tolerance: {voters: 1, up: 1, quorum: 1}, members: [{id: 'a', name: 'm',
                 leader: true, reachable: true, state: 'up', diskFull: false, diskSize: 2048 * MiB,
                 quota: 512 * MiB, quotaUsed: 39, dbSize: MiB, ...figures}]}).map(finding => {
               const text = document.createElement('p');
@@ -119,6 +121,7 @@ class OverviewIT {
       browser.open(cluster.url(watching), "overview");
       cluster.kill(next);
       browser.awaitText(".verdict", "Needs attention", "2 of 3 voting members up", "leads in term");
+      browser.awaitText(".verdict", "survives no failure, instead of 1");
       browser.awaitText(MEMBERS, "Unreachable", "Leader");
       browser.awaitText("main", "is unreachable since ", "mooring member remove");
 

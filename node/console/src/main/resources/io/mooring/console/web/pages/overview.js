@@ -9,7 +9,7 @@ import '../ui/chart.js';
 import { icon } from '../ui/icons.js';
 import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
 import { lagOf } from './cluster/model.js';
-import { LAGGING, findings, nameOf, quorum } from './overview/health.js';
+import { LAGGING, findings, nameOf } from './overview/health.js';
 import { History } from './overview/traffic.js';
 import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 
@@ -171,19 +171,17 @@ function more(page, text) {
  * @param {number} ailing the services that need attention
  * @param {boolean} stale whether the cluster could not be read again; it is then not called healthy
  */
-function verdict({ members, term }, found, ailing, stale) {
-  const { voters, up, spare } = quorum(members);
+function verdict({ members, term, tolerance }, found, ailing, stale) {
   const leader = members.find((member) => member.leader);
   const tone = stale ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : 'ok'));
   const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Refusing writes' : 'Unavailable' };
-  const reserve = spare > 0 ? `, ${spare} to spare` : spare === 0 && voters > 1 ? ', none to spare' : '';
   return html`<div class="verdict tone-${tone}">
     <span class="light">${icon(tone === 'ok' ? 'check' : tone === 'plain' ? 'clock' : 'warning')}</span>
     <div>
       <h2 aria-live="polite">${title[tone]}</h2>
       ${stale
         ? html`<p>The figures on this page are not current.</p>`
-        : html`<p>${up} of ${plural(voters, 'voting member')} up${reserve}.</p>
+        : html`<p>${tolerance.text}</p>
             <p>${leader ? `${nameOf(leader)} leads in term ${count(term)}.` : 'No member leads.'}</p>
             ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} not well.</p>` : nothing}`}
     </div>

@@ -32,7 +32,8 @@ import { dangers } from './dangers.js';
  * @property {import('./traffic.js').Traffic} [traffic]
  */
 
-/** @typedef {{term: number, leaderlessSeconds: number, members: Member[], alarms: {member: string, type: string}[]}} Cluster */
+/** @typedef {{voters: number, up: number, quorum: number, text: string}} Tolerance how many failures the cluster survives */
+/** @typedef {{term: number, leaderlessSeconds: number, tolerance: Tolerance, members: Member[], alarms: {member: string, type: string}[]}} Cluster */
 /** @typedef {{tone: 'warn' | 'bad', title: string, advice: unknown}} Finding */
 
 /** Entries; a busy member that keeps up has fewer on their way. */
@@ -54,39 +55,28 @@ export function nameOf(member) {
  * @param {Cluster} cluster
  * @returns {Finding[]}
  */
-export function findings({ members, alarms, leaderlessSeconds }) {
+export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
   /** @type {Finding[]} */
   const found = alarms.map(({ member, type }) => {
     const raiser = members.find(({ id }) => id === member);
     return alarm(type, raiser ? nameOf(raiser) : member, raiser);
   });
-  const { voters, up, spare } = quorum(members);
+  const { voters, up, quorum } = tolerance;
   const hasLeader = members.some((member) => member.leader);
   if (!hasLeader) {
     found.unshift({
       tone: 'bad',
       title: `There is no leader, ${since(leaderlessSeconds)}`,
       advice:
-        spare < 0
-          ? html`This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${up - spare}.
+        up < quorum
+          ? html`This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${quorum}.
               Start the others, or repair the network between them. Until then writes, most reads and changes of
               membership fail. Only if a majority is gone for good: stop all survivors, start the one with the highest
               applied index with <code>--force-new-cluster</code>, and add new members. That may lose the latest writes.`
           : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
     });
   }
-  return [...found, ...members.flatMap((member) => trouble(member, members, hasLeader && spare >= 0)), ...dangers({ members })];
-}
-
-/**
- * Counts the voting members, those that answer, and how many more may fail.
- *
- * @param {Member[]} members
- */
-export function quorum(members) {
-  const voters = members.filter((member) => !member.learner);
-  const up = voters.filter((member) => member.reachable).length;
-  return { voters: voters.length, up, spare: up - (Math.floor(voters.length / 2) + 1) };
+  return [...found, ...members.flatMap((member) => trouble(member, members, hasLeader && up >= quorum)), ...dangers({ members })];
 }
 
 /**

@@ -1,0 +1,95 @@
+package io.mooring.cli.inspect;
+
+import io.mooring.cli.command.MemberHttp;
+import io.mooring.cli.command.MemberText;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the pages that a member serves without a login. With {@code --listen-client-http-urls} an
+ * endpoint has none, since it serves gRPC alone. Its methods block.
+ */
+record PublicPages(RemoteCluster cluster, String url) {
+
+  private static final int TIMEOUT_MS = 3_000;
+
+  /** The release and the storage engine of a member; each is empty if it cannot be known. */
+  record Build(String release, String engine) {
+    static final Build UNKNOWN = new Build("", "");
+  }
+
+  /** The status has only the version of etcd's API, which is the same for many releases. */
+  Build build() {
+    try {
+      JsonObject page = json("/version");
+      if (page.getValue("mooring") instanceof String release) {
+        return new Build(release, text(page, "engine"));
+      }
+      return page.getValue("etcdserver") instanceof String release
+          ? new Build("etcd-" + release, "")
+          : Build.UNKNOWN;
+    } catch (IOException e) {
+      return Build.UNKNOWN;
+    }
+  }
+
+  /**
+   * Returns the state of a member that knows no leader. With users its status needs a login, and a
+   * login with a password needs a leader. Yet an operator must compare the survivors just then.
+   *
+   * @return null if the member knows a leader, or the pages cannot be read
+   */
+  @Nullable MemberState stateWithoutLeader() {
+    try {
+      if (!(json("/debug/vars").getValue("raft.status") instanceof JsonObject raft)
+          || !text(raft, "lead").equals("0")) {
+        return null;
+      }
+      String metrics = MemberHttp.text(open("/metrics"));
+      return new MemberState(
+          Long.parseUnsignedLong(text(raft, "id"), 16),
+          OptionalLong.empty(),
+          false,
+          MemberText.role(gauge(metrics, "etcd_server_is_learner") == 1, false, false),
+          text(json("/version"), "etcdserver"),
+          Long.parseLong(text(raft, "term")),
+          Long.parseLong(text(raft, "commit")),
+          Long.parseLong(text(raft, "applied")),
+          gauge(metrics, "etcd_debugging_mvcc_current_revision"),
+          gauge(metrics, "etcd_mvcc_db_total_size_in_bytes"),
+          List.of());
+    } catch (IOException | NumberFormatException e) {
+      return null;
+    }
+  }
+
+  private JsonObject json(String path) throws IOException {
+    return MemberHttp.send(open(path), null).body();
+  }
+
+  private HttpURLConnection open(String path) throws IOException {
+    if (!url.startsWith("http")) {
+      throw new IOException(url + " is no URL of HTTP");
+    }
+    return MemberHttp.open(cluster, url + path, TIMEOUT_MS);
+  }
+
+  private static String text(JsonObject page, String field) {
+    return String.valueOf(page.getValue(field, ""));
+  }
+
+  private static long gauge(String metrics, String name) throws IOException {
+    Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(metrics);
+    if (!line.find()) {
+      throw new IOException("the metrics lack " + name);
+    }
+    return (long) Double.parseDouble(line.group(1));
+  }
+}

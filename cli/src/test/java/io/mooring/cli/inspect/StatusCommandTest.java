@@ -1,0 +1,97 @@
+package io.mooring.cli.inspect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.cli.Terminal;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.TestCluster;
+import io.vertx.core.json.JsonObject;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code mooring status} while a cluster loses members. */
+@Tag("long")
+class StatusCommandTest {
+
+  private TestCluster cluster;
+
+  @BeforeEach
+  void start(@TempDir Path directory) {
+    cluster = new TestCluster(directory);
+    cluster.found("a", "b", "c");
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void theCommandAndTheMetricSayHowManyFailuresTheClusterSurvives() {
+    awaitStatus("3 of 3 voting members up: the cluster survives 1 failure.");
+    awaitMetric(1);
+    assertThat(terminal().output("status -w json").lines().map(JsonObject::new))
+        .hasSize(3)
+        .allMatch(member -> member.getInteger("failure_tolerance") == 1);
+
+    cluster.stop("c");
+
+    awaitStatus("2 of 3 voting members up: the cluster survives no failure, instead of 1.");
+    awaitMetric(0);
+  }
+
+  @Test
+  void aSurvivorShowsItsStateAlthoughNobodyCanLogIn() {
+    terminal().output("user add root:secret");
+    terminal().output("auth enable");
+    String login = " --user root:secret";
+    long revision =
+        new JsonObject(terminal().output("put k v -w json" + login)).getLong("revision");
+    Terminal stranger = terminal();
+    assertThat(stranger.run("status")).as("a stranger, while there is a leader").isEqualTo(1);
+    assertThat(stranger.out()).isEmpty();
+
+    cluster.stop("b");
+    cluster.stop("c");
+    TestCluster.until(() -> metric("etcd_server_has_leader") == 0);
+
+    Terminal terminal = terminal();
+    assertThat(terminal.run("status -w json --command-timeout 1s" + login)).isEqualTo(1);
+    JsonObject survivor = new JsonObject(terminal.out());
+    assertThat(survivor.getMap())
+        .containsEntry("role", "no leader")
+        .containsEntry("engine", "memory")
+        .doesNotContainKey("failure_tolerance");
+    assertThat(survivor.getLong("revision")).isEqualTo(revision);
+    assertThat(survivor.getLong("applied_index"))
+        .isEqualTo((long) metric("etcd_server_proposals_applied_total"));
+    assertThat(terminal.err()).contains("no leader");
+  }
+
+  private Terminal terminal() {
+    return new Terminal()
+        .environment(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + cluster.clientPort("a")));
+  }
+
+  private void awaitStatus(String sentence) {
+    TestCluster.until(
+        () -> {
+          Terminal terminal = terminal();
+          terminal.run("status");
+          return terminal.out().contains(sentence);
+        });
+  }
+
+  private void awaitMetric(int failures) {
+    TestCluster.until(() -> metric("mooring_failure_tolerance") == failures);
+  }
+
+  private double metric(String name) {
+    return MetricsPage.of(cluster.clientPort("a")).value(name);
+  }
+}

@@ -1,0 +1,123 @@
+package io.mooring.background;
+
+import io.mooring.base.Dangers;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Periodic;
+import io.mooring.machine.cluster.MemberNames;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.FailureTolerance;
+import io.mooring.raft.MemberLinks;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Raises the dangers of a cluster that works, but survives fewer failures than its operator
+ * expects: a voter is missing, or a learner does not become a voter. Runs on the background loop.
+ */
+public final class MembershipDangers {
+
+  private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A member that restarts is usually back within this time. */
+  static final long REDUCED_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Enough to receive a large store. */
+  static final long LEARNER_GRACE_NS = TimeUnit.MINUTES.toNanos(10);
+
+  private final Loop loop;
+  private final Consensus consensus;
+  private final MemberLinks links;
+  private final long memberId;
+  private final MemberNames names;
+  private final Dangers.Danger lowTolerance;
+  private final Dangers.Danger lastingLearner;
+  private final Periodic timer;
+
+  /** When this member has first seen each of the present learners. */
+  private final Map<Long, Long> learnerSinceNs = new HashMap<>();
+
+  private boolean reduced;
+  private long reducedSinceNs;
+
+  /** Declares the dangers; nothing runs before {@link #start}. */
+  public MembershipDangers(
+      Loop loop,
+      Consensus consensus,
+      MemberLinks links,
+      long memberId,
+      MemberNames names,
+      Dangers dangers) {
+    this.loop = loop;
+    this.consensus = consensus;
+    this.links = links;
+    this.memberId = memberId;
+    this.names = names;
+    this.lowTolerance =
+        dangers.declare("low-tolerance", "The cluster survives fewer failures than it should");
+    this.lastingLearner = dangers.declare("lasting-learner", "A learner has not become a voter");
+    this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
+  }
+
+  /** Starts the checks, once this member has replayed the older changes of members. Any thread. */
+  public void start() {
+    timer.start();
+  }
+
+  /** Stops the checks. Any thread. */
+  public void stop() {
+    timer.stop();
+  }
+
+  private void check() {
+    MemberTable members = consensus.view().members();
+    checkTolerance(members, loop.nowNs());
+    checkLearners(members.learners(), loop.nowNs());
+  }
+
+  private void checkTolerance(MemberTable members, long nowNs) {
+    FailureTolerance tolerance = FailureTolerance.seenBy(memberId, members, links);
+    if (!reduced) {
+      reducedSinceNs = nowNs;
+    }
+    reduced = tolerance.isReduced();
+    if (!reduced) {
+      lowTolerance.clear();
+    } else if (nowNs - reducedSinceNs >= REDUCED_GRACE_NS) {
+      lowTolerance.raise(tolerance.describe() + remedy(members));
+    }
+  }
+
+  private String remedy(MemberTable members) {
+    List<Long> unreachable = FailureTolerance.unreachableVoters(memberId, members, links);
+    return unreachable.isEmpty()
+        ? " See the log of %s for why it does not vote yet.".formatted(named(members.learners()))
+        : " Start %s, or repair the network.".formatted(named(unreachable));
+  }
+
+  private void checkLearners(List<Long> learners, long nowNs) {
+    learnerSinceNs.keySet().retainAll(learners);
+    List<Long> lasting =
+        learners.stream()
+            .filter(
+                id ->
+                    nowNs - learnerSinceNs.computeIfAbsent(id, first -> nowNs) >= LEARNER_GRACE_NS)
+            .toList();
+    if (lasting.isEmpty()) {
+      lastingLearner.clear();
+    } else {
+      lastingLearner.raise(
+          ("For more than %d minutes without a vote: %s. The log of a learner says why it does not"
+                  + " catch up, such as a disk that is too small. One that was added by hand needs"
+                  + " mooring member promote.")
+              .formatted(TimeUnit.NANOSECONDS.toMinutes(LEARNER_GRACE_NS), named(lasting)));
+    }
+  }
+
+  private String named(List<Long> ids) {
+    return ids.stream().map(names::of).collect(Collectors.joining(" and "));
+  }
+}
