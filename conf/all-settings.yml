@@ -56,7 +56,7 @@
 # name=url[,...] (default: this member alone)
 #initial-cluster:
 
-# new; existing to join after member add; auto to found, join or replace as needed
+# new; existing after member add; join to join or replace as needed, after mooring init; auto to found, too
 #initial-cluster-state: new
 
 # the ids of cluster and members are computed from it

@@ -2,6 +2,7 @@ package io.mooring.cli;
 
 import io.mooring.cli.admin.AlarmCommand;
 import io.mooring.cli.admin.CompactCommand;
+import io.mooring.cli.admin.InitCommand;
 import io.mooring.cli.admin.MemberCommand;
 import io.mooring.cli.auth.AuthCommand;
 import io.mooring.cli.auth.RoleCommand;
@@ -58,6 +59,7 @@ public final class Commands {
           ControlCommand.Weight.class,
           StatusCommand.class,
           HealthCommand.class,
+          InitCommand.class,
           MemberCommand.class,
           MemberCommand.MoveLeader.class,
           AlarmCommand.class,

@@ -71,6 +71,9 @@ class CommandsTest {
           put a b --lease xyz           | 1 | hexadecimal
           put a \ufffd                  | 1 | VALUE is not text
           del  --prefix                 | 1 | the prefix is empty
+          init                          | 2 | init needs the settings of a member
+          init --command-timeout        | 2 | flag --command-timeout needs a value
+          init --command-timeout=soon   | 1 | must be a positive duration
           member add a                  | 2 | member add needs --peer-urls
           member add a --peer-urls h:1  | 1 | must be URLs such as
           member add a=b --peer-urls x  | 1 | must be a word without

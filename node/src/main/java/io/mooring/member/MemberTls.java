@@ -35,10 +35,13 @@ public record MemberTls(Tls clients, Tls peers) {
    * @throws StartException names the setting of a file that cannot be used
    */
   static MemberTls open(NodeConfig config) {
-    TlsSettings settings = config.tls();
+    return new MemberTls(read(config.tls().clients()), read(config.tls().peers()));
+  }
+
+  /** Reads the certificates and keys of one side, and throws as {@link #open} does. */
+  public static Tls read(TlsConfig side) {
     try {
-      return new MemberTls(
-          new Tls(settings.clients(), Instant::now), new Tls(settings.peers(), Instant::now));
+      return new Tls(side, Instant::now);
     } catch (TlsException e) {
       ConfigException refusal = ConfigException.rule(e.setting(), e.value(), e.rule());
       throw new StartException(String.valueOf(refusal.getMessage()));

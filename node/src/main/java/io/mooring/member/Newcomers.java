@@ -1,13 +1,24 @@
 package io.mooring.member;
 
+import com.google.protobuf.ByteString;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.cluster.MemberIds;
+import io.mooring.member.bootstrap.AutoBootstrap;
+import io.mooring.member.bootstrap.PeerUrls;
+import io.mooring.member.datadir.KnownClusterFile;
+import io.mooring.membership.ClusterAnnouncer;
 import io.mooring.membership.JoinService;
 import io.mooring.membership.LeaderDecision;
 import io.mooring.membership.Newcomer;
 import io.mooring.membership.Promotion;
+import io.mooring.peer.NewcomerNetwork;
+import io.vertx.core.Future;
+import java.util.List;
 
 /** Connects the package {@code membership} with a member that has started. */
 final class Newcomers {
@@ -31,7 +42,57 @@ final class Newcomers {
         core.raft(),
         core.raft().links(),
         core.network()::receivesSnapshot,
+        (url, newcomerId, timeoutNs) -> probe(core, url, newcomerId, timeoutNs),
         config.timing().electionTimeoutNs());
+  }
+
+  /** A connection that is already open may lead to where the URL has pointed before. */
+  private static Future<ClusterDescription> probe(
+      MemberCore core, String url, long newcomerId, long timeoutNs) {
+    NodeConfig config = core.config();
+    // A newcomer of an older version has auto, and shows its id only to one with the same founders.
+    ByteString digest =
+        Newcomer.foundingDigest(AutoBootstrap.founders(config), config.cluster().token(), false);
+    DescribeCluster request =
+        DescribeCluster.newBuilder().setNewcomerId(newcomerId).setFoundingDigest(digest).build();
+    NewcomerNetwork network = network(core);
+    return network.describe(url, request, timeoutNs).andThen(answered -> network.close());
+  }
+
+  /** Starts the {@link ClusterAnnouncer} of a member, and returns what stops it. Blocks. */
+  static Runnable announce(MemberCore core) {
+    NodeConfig config = core.config();
+    List<String> founderUrls =
+        config.cluster().auto()
+            ? AutoBootstrap.founders(config).values().stream().flatMap(List::stream).toList()
+            : List.of();
+    List<String> formerUrls =
+        KnownClusterFile.FORMER_PEERS.read(config.dataDir()).getPeerUrlsList();
+    KnownCluster self =
+        KnownCluster.newBuilder()
+            .setClusterId(core.info().clusterId())
+            .addAllPeerUrls(PeerUrls.texts(config.urls().advertisePeer()))
+            .build();
+    Loop loop = core.loops().peer();
+    NewcomerNetwork network = network(core);
+    ClusterAnnouncer announcer =
+        new ClusterAnnouncer(
+            loop,
+            self,
+            config.cluster().token(),
+            () -> core.apply().view().members(),
+            network::describe,
+            config.timing().electionTimeoutNs());
+    announcer.start(founderUrls, formerUrls);
+    return () -> {
+      announcer.stop();
+      loop.execute(network::close);
+    };
+  }
+
+  private static NewcomerNetwork network(MemberCore core) {
+    return new NewcomerNetwork(
+        core.loops().peer(), core.tls().peers(), core.config().timing().electionTimeoutNs());
   }
 
   /**

@@ -166,7 +166,8 @@ public final class RunningMember implements AutoCloseable {
               host,
               given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
               ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
-              new AutoBootstrap(config, loops.peer(), tls.peers(), tls.clients(), host.closing()),
+              new AutoBootstrap(
+                  config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
               loops.files(),
               fatal);
       core = new MemberCore(config, host, fatal, loops, tls, storage);
@@ -196,6 +197,7 @@ public final class RunningMember implements AutoCloseable {
   private void serve(@Nullable JwtKeys tokenKeys) {
     Auditor.Log auditLog = openAuditLog();
     core.start();
+    parts.push(new Part("ending the calls to former members", Newcomers.announce(core)));
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // it has no thread yet

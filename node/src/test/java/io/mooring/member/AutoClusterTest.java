@@ -5,13 +5,23 @@ import static io.mooring.testing.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.JoinAnswer;
+import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.testing.Covers;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.machine.cluster.MemberIds;
 import io.mooring.member.Machines.Machine;
+import io.mooring.membership.Newcomer;
+import io.mooring.net.tls.TlsConfig;
+import io.mooring.peer.NewcomerNetwork;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -208,6 +218,85 @@ class AutoClusterTest {
     awaitVoters(a, b, c);
   }
 
+  /** The request is that of a stray copy whose own hosts file maps the member's name to itself. */
+  @Test
+  @Covers("R32")
+  void theLeaderRemovesNoMemberForANewcomerThatItDoesNotFindAtThePeerUrl() {
+    serve(a, b, c);
+    long id = c.id();
+    JoinRequest request =
+        JoinRequest.newBuilder()
+            .setClusterId(c.clusterId())
+            .setTokenDigest(Newcomer.tokenDigest("etcd-cluster"))
+            .setMember(
+                Member.newBuilder()
+                    .setID(MemberIds.automatic(1))
+                    .setName("c")
+                    .addPeerURLs(c.peerUrl))
+            .build();
+    c.kill();
+    Vertx vertx = Vertx.vertx(VertxLoop.options());
+    try {
+      VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
+      long timeoutNs = TimeUnit.SECONDS.toNanos(20);
+      NewcomerNetwork stray = new NewcomerNetwork(loop, MemberTls.read(TlsConfig.NONE), timeoutNs);
+      until(
+          () -> {
+            String leaderUrl = (a.leads() ? a : b).peerUrl;
+            Promise<JoinAnswer> answer = loop.promise();
+            loop.execute(() -> stray.join(leaderUrl, request, timeoutNs).onComplete(answer));
+            String obstacle = answer.future().await().getObstacle();
+            assertThat(obstacle).isNotEmpty();
+            return obstacle.contains("does not find this member at " + c.peerUrl);
+          });
+    } finally {
+      vertx.close().await();
+    }
+    serve(c);
+    assertThat(c.id()).isEqualTo(id);
+    awaitVoters(a, b, c);
+  }
+
+  @Test
+  @Covers("R31")
+  void anEmptyFounderThatHasMetTheClusterRemembersItAndTellsTheOthers() {
+    Machine d = machines.add("d");
+    serve(a, b, c);
+    serve(d);
+    String cluster = "cluster " + Long.toHexString(d.clusterId());
+    List.of(a, b, c).forEach(Machine::loseDisk);
+    c.start();
+    c.awaitNotReady("waiting for a leader of " + cluster);
+    d.kill();
+    c.kill();
+
+    List.of(a, b, c).forEach(Machine::start);
+    a.awaitNotReady("waiting for the members of " + cluster + ", none of which answers");
+    b.awaitNotReady("waiting for the members of " + cluster + ", none of which answers");
+  }
+
+  @Test
+  @Covers({"R31", "P5"})
+  void emptiedFoundersJoinARecoveredMemberThatIsNoFounder() {
+    Machine d = machines.add("d");
+    serve(a, b, c);
+    serve(d);
+    d.put("old");
+    long clusterId = d.clusterId();
+    List.of(a, b, c).forEach(Machine::loseDisk);
+    d.kill();
+    d.flags.put("force-new-cluster", "true");
+    serve(d);
+    d.kill();
+    d.flags.clear();
+    serve(d);
+
+    serve(a, b, c);
+    assertThat(a.clusterId()).isEqualTo(clusterId);
+    assertThat(a.keys()).containsExactly("old");
+    awaitVoters(a, b, c, d);
+  }
+
   @Test
   @Covers("R32")
   void theOperatorHasTheLastWord() {
@@ -226,7 +315,7 @@ class AutoClusterTest {
     a.removeMember(
         a.members().stream().filter(Member::getIsLearner).findAny().orElseThrow().getID());
     assertThat(d.awaitEnd()).contains("its next start joins anew");
-    assertThat(d.dataDir.resolve("member")).doesNotExist();
+    assertThat(d.dataDir.resolve("member").toFile().list()).containsExactly("MET-CLUSTER");
 
     d.flags.clear();
     a.addMember(d, true);

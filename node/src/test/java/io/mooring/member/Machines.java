@@ -14,6 +14,8 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.base.Resources;
+import io.mooring.config.NodeConfig;
+import io.mooring.member.bootstrap.ClusterInit;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -79,6 +82,14 @@ final class Machines implements AutoCloseable {
     Machine machine = new Machine(name);
     all.add(machine);
     return machine;
+  }
+
+  /** Runs what {@code mooring init} does, with the common flags and these. */
+  long init(Duration timeout, Map<String, String> flags) {
+    Map<String, String> given = new HashMap<>(commonFlags);
+    given.putAll(flags);
+    NodeConfig config = EmbeddedMember.settings(given).config();
+    return ClusterInit.run(config, MemberTls.read(config.tls().peers()), timeout, reason -> {});
   }
 
   /** Starts some members, and waits until they serve. */

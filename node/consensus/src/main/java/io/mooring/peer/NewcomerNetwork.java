@@ -3,9 +3,12 @@ package io.mooring.peer;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.InitAnswer;
+import io.mooring.api.internalpb.InitRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
@@ -20,17 +23,36 @@ import io.vertx.grpc.common.ServiceMethod;
 import io.vertx.grpc.server.GrpcServer;
 import java.net.URI;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The network of a member that has no place in a cluster yet, and so no {@link PeerNetwork}. It
- * calls peer URLs, and answers on its own. Confined to one event loop.
+ * calls peer URLs, and answers on its own. Whoever calls such a member uses it, too. Confined to
+ * one event loop.
  */
 public final class NewcomerNetwork {
 
   /** Far above the description of the largest cluster, and above any greeting. */
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
+
+  /** Answers the requests that reach a member without data. Called on the loop. */
+  public interface Requests {
+
+    /** Describes this member. */
+    Future<ClusterDescription> describe(DescribeCluster request);
+
+    /**
+     * Answers {@code mooring init}.
+     *
+     * @param certified whether the caller has shown a peer certificate
+     */
+    Future<InitAnswer> init(InitRequest request, boolean certified);
+
+    /** Takes the greeting of a member that tries to send Raft messages to this one. */
+    void greeted(PeerGreeting greeting);
+  }
 
   private final VertxLoop loop;
   private final long connectTimeoutNs;
@@ -64,28 +86,37 @@ public final class NewcomerNetwork {
     return call(url, PeerGrpc.joinClient(), request, timeoutNs);
   }
 
+  /** Tells the first founder to found the cluster. */
+  public Future<InitAnswer> init(String url, InitRequest request, long timeoutNs) {
+    return call(url, PeerGrpc.initClient(), request, timeoutNs);
+  }
+
   /**
    * Returns the handler of the requests that a {@link PeerEndpoint} {@linkplain PeerEndpoint#serves
    * serves}.
-   *
-   * @param describe answers other members without data
-   * @param called gets the peer URLs of a member that tries to send Raft messages to this one
    */
-  public Handler<HttpServerRequest> endpoint(
-      Function<DescribeCluster, Future<ClusterDescription>> describe,
-      Consumer<List<String>> called) {
+  public Handler<HttpServerRequest> endpoint(Requests requests) {
     GrpcServer server = PeerGrpc.newServer(loop.context().owner(), MAX_MESSAGE_BYTES);
     server.callHandler(
         PeerGrpc.describeServer(),
         request ->
             request
                 .last()
-                .compose(describe)
+                .compose(requests::describe)
                 .onComplete(answer -> PeerEndpoint.respond(request, answer)));
+    server.callHandler(
+        PeerGrpc.initServer(),
+        request -> {
+          boolean certified = hasCertificate(request.connection().sslSession());
+          request
+              .last()
+              .compose(init -> requests.init(init, certified))
+              .onComplete(answer -> PeerEndpoint.respond(request, answer));
+        });
     return request -> {
       if (PeerEndpoint.isUpgrade(request)) {
         PeerEndpoint.takeOver(request, it -> FrameChannel.takeOver(it, loop, MAX_MESSAGE_BYTES))
-            .onSuccess(channel -> readGreeting(channel, called));
+            .onSuccess(channel -> readGreeting(channel, requests));
       } else {
         PeerEndpoint.call(server, request);
       }
@@ -125,14 +156,23 @@ public final class NewcomerNetwork {
     return answer.future().andThen(done -> timeout.cancel());
   }
 
-  private void readGreeting(FrameChannel channel, Consumer<List<String>> called) {
+  /** A listener asks for a certificate only if it has a CA to verify it with. */
+  private static boolean hasCertificate(@Nullable SSLSession session) {
+    try {
+      return session != null && session.getPeerCertificates().length > 0;
+    } catch (SSLPeerUnverifiedException withoutCertificate) {
+      return false;
+    }
+  }
+
+  private void readGreeting(FrameChannel channel, Requests requests) {
     loop.timer(connectTimeoutNs, channel::close);
     channel.open(
         new FrameChannel.Listener() {
           @Override
           public void received(PeerFrame frame) {
             if (frame.hasGreeting()) {
-              called.accept(frame.getGreeting().getPeerUrlsList());
+              requests.greeted(frame.getGreeting());
             }
             channel.close();
           }

@@ -5,6 +5,8 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.InitAnswer;
+import io.mooring.api.internalpb.InitRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
@@ -96,6 +98,16 @@ final class PeerGrpc {
   /** The request of a newcomer, as its server declares it. */
   static ServiceMethod<JoinRequest, JoinAnswer> joinServer() {
     return server("Join", JoinRequest.parser(), JoinRequest.getDefaultInstance());
+  }
+
+  /** The request to found a cluster, as its client declares it. */
+  static ServiceMethod<InitAnswer, InitRequest> initClient() {
+    return client("Init", InitAnswer.parser());
+  }
+
+  /** The request to found a cluster, as its server declares it. */
+  static ServiceMethod<InitRequest, InitAnswer> initServer() {
+    return server("Init", InitRequest.parser(), InitRequest.getDefaultInstance());
   }
 
   /** A request to the leader, as its client declares it. */

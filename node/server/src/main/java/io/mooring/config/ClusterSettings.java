@@ -68,11 +68,12 @@ final class ClusterSettings {
     Setting state = settings.get("initial-cluster-state");
     // An empty value is a fault of a template, and "new" is no safe guess for it.
     if (state.value().isBlank()) {
-      throw state.refuse("must be one of new, existing, auto");
+      throw state.refuse("must be one of new, existing, auto, join");
     }
     State chosen =
-        State.valueOf(state.oneOf(List.of("new", "existing", "auto")).toUpperCase(Locale.ROOT));
-    if (chosen == State.AUTO && discovers()) {
+        State.valueOf(
+            state.oneOf(List.of("new", "existing", "auto", "join")).toUpperCase(Locale.ROOT));
+    if ((chosen == State.AUTO || chosen == State.JOIN) && discovers()) {
       throw state.refuse("needs the founders in initial-cluster, and no discovery");
     }
     String token = settings.get("initial-cluster-token").value();

@@ -145,7 +145,8 @@ public final class FlagCatalogue {
         "initial-cluster-state",
         Kind.TEXT,
         "new",
-        "new; existing to join after member add; auto to found, join or replace as needed");
+        "new; existing after member add; join to join or replace as needed, after mooring init;"
+            + " auto to found, too");
     honoured(
         "initial-cluster-token",
         Kind.TEXT,

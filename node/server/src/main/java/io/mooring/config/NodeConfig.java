@@ -176,7 +176,8 @@ public record NodeConfig(
     public enum State {
       NEW,
       EXISTING,
-      AUTO
+      AUTO,
+      JOIN
     }
 
     /** Whether this member takes the place that "member add" has made for it. */
@@ -186,7 +187,12 @@ public record NodeConfig(
 
     /** Whether this member finds its place by itself, and lets others in while it leads. */
     public boolean auto() {
-      return state == State.AUTO;
+      return state == State.AUTO || state == State.JOIN;
+    }
+
+    /** Whether it finds its place by itself, but only {@code mooring init} founds its cluster. */
+    public boolean needsInit() {
+      return state == State.JOIN;
     }
   }
 

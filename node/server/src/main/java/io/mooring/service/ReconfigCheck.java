@@ -23,6 +23,9 @@ public final class ReconfigCheck {
   /** A learner may be promoted when its log has at least this part of the leader's entries. */
   private static final double READY_RATIO = 0.9;
 
+  /** Entries that may be on their way to a learner. A tenth of a short log is less than that. */
+  private static final long IN_FLIGHT_ENTRIES = 16;
+
   private static final long STABLE_CONNECTION_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Rules rules;
@@ -105,7 +108,11 @@ public final class ReconfigCheck {
           ? EtcdError.MEMBER_NOT_FOUND
           : EtcdError.LEARNER_NOT_READY;
     }
-    if (matchIndex < lastIndex * READY_RATIO) {
+    Member learner = members.get(learnerId);
+    boolean running =
+        learner != null && !learner.getName().isEmpty() && links.connectedNs(learnerId) >= 0;
+    boolean keepsUp = running && lastIndex - matchIndex <= IN_FLIGHT_ENTRIES;
+    if (!keepsUp && matchIndex < lastIndex * READY_RATIO) {
       return EtcdError.LEARNER_NOT_READY;
     }
     boolean enough = started(members, 0) + 1 >= quorum(members.voters().size() + 1);

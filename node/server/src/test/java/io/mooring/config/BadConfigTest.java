@@ -108,9 +108,10 @@ class BadConfigTest {
             + " url",
         "--initial-cluster nonsense | must be name=url",
         "--initial-cluster default=http://a:1,b=http://c:1,b=http://a:1 | duplicate url",
-        "--initial-cluster-state used | must be one of new, existing, auto",
+        "--initial-cluster-state used | must be one of new, existing, auto, join",
         "--initial-cluster-state auto --discovery-srv example.com | needs the founders",
-        "--initial-cluster-state= | must be one of new, existing, auto",
+        "--initial-cluster-state join --discovery-srv example.com | needs the founders",
+        "--initial-cluster-state= | must be one of new, existing, auto, join",
       })
   void invalidAddressesAndMembersAreRefused(String line, String part) {
     assertRefused(line, part);

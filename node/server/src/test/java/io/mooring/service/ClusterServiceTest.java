@@ -292,6 +292,19 @@ class ClusterServiceTest {
   }
 
   @Test
+  void aRunningLearnerIsPromotedWhileTheLastEntryOfAShortLogIsOnItsWay() {
+    cluster();
+    long id = add(true, "http://l:1").getMember().getID();
+    peers.connectedNs.put(id, 0L);
+    peers.matchIndex.put(id, member.consensus.status().lastIndex() - 1);
+    assertRefused("Cluster/MemberPromote", promoting(id), EtcdError.LEARNER_NOT_READY);
+    started(id);
+    peers.matchIndex.put(id, member.consensus.status().lastIndex() - 1);
+    member.call("Cluster/MemberPromote", promoting(id), MemberPromoteResponse.getDefaultInstance());
+    assertThat(member.consensus.view().membership().voters()).contains(id);
+  }
+
+  @Test
   void aFollowerForwardsAPromotionToTheLeader() {
     cluster(2);
     member.consensus.leader(2);

@@ -5,13 +5,16 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.member.datadir.EmptyDirectory;
 import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.KnownClusterFile;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartProbes;
@@ -24,7 +27,9 @@ import io.mooring.peer.NewcomerNetwork;
 import io.mooring.peer.PeerEndpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
+import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServerRequest;
+import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,14 +37,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The start of a member with an empty log and {@code initial-cluster-state auto}. It blocks until a
- * {@link ClusterSearch} has found its place, however long that takes. Meanwhile the peer URLs
- * answer other newcomers, and the metrics URLs tell a supervisor that the member lives and is not
- * ready.
+ * The start of a member with an empty log and {@code initial-cluster-state auto} or {@code join}.
+ * It blocks until a {@link ClusterSearch} has found its place, however long that takes. Meanwhile
+ * the peer URLs answer other newcomers, and the metrics URLs tell a supervisor that the member
+ * lives and is not ready.
  */
 public final class AutoBootstrap {
 
@@ -49,6 +55,7 @@ public final class AutoBootstrap {
 
   private final NodeConfig config;
   private final VertxLoop loop;
+  private final Loop files;
   private final Tls peerTls;
   private final Tls clientTls;
   private final BooleanSupplier closing;
@@ -65,12 +72,19 @@ public final class AutoBootstrap {
   /**
    * Prepares a start.
    *
+   * @param files a thread that may block
    * @param closing whether the host no longer wants the member
    */
   public AutoBootstrap(
-      NodeConfig config, VertxLoop loop, Tls peerTls, Tls clientTls, BooleanSupplier closing) {
+      NodeConfig config,
+      VertxLoop loop,
+      Loop files,
+      Tls peerTls,
+      Tls clientTls,
+      BooleanSupplier closing) {
     this.config = config;
     this.loop = loop;
+    this.files = files;
     this.peerTls = peerTls;
     this.clientTls = clientTls;
     this.closing = closing;
@@ -88,7 +102,9 @@ public final class AutoBootstrap {
             config.dataDir(), config.disk().walDir(), Syncs.of(config.disk().syncs()))) {
       while (true) {
         long ownId = MemberIds.automatic(directory.id());
-        if (search(new Identity(0, ownId)) instanceof Place place) {
+        Step step =
+            search(new Identity(0, ownId), directory.metCluster(), met -> remember(directory, met));
+        if (step instanceof Place place) {
           directory.setJoining(
               place.members().stream().anyMatch(it -> it.getID() == ownId && it.getIsLearner()));
           return bootstrap(place);
@@ -105,10 +121,18 @@ public final class AutoBootstrap {
    * @throws RemovedException if the cluster has removed it since
    */
   public Bootstrap resume(Identity identity) {
-    if (search(identity) instanceof Place place) {
+    KnownCluster met = KnownClusterFile.MET.read(config.dataDir());
+    if (search(identity, met, more -> {}) instanceof Place place) {
       return bootstrap(place);
     }
     throw new RemovedException();
+  }
+
+  /** Returns the sorted peer URLs of initial-cluster, by name. */
+  public static SortedMap<String, List<String>> founders(NodeConfig config) {
+    SortedMap<String, List<String>> founders = new TreeMap<>();
+    config.cluster().members().forEach((name, urls) -> founders.put(name, PeerUrls.texts(urls)));
+    return founders;
   }
 
   private Bootstrap bootstrap(Place place) {
@@ -120,12 +144,28 @@ public final class AutoBootstrap {
     return Bootstrap.at(config, place);
   }
 
-  private Step search(Identity identity) {
+  /** If the disk is full, the member knows the cluster at least until it stops. */
+  private void remember(EmptyDirectory directory, KnownCluster met) {
+    files.execute(
+        () -> {
+          try {
+            directory.storeMetCluster(met);
+          } catch (IOException e) {
+            LOG.warn(
+                "data-dir: {}: the cluster that this member has met is not stored: {}",
+                config.dataDir(),
+                e.getMessage());
+          }
+        });
+  }
+
+  private Step search(Identity identity, KnownCluster met, Consumer<KnownCluster> remember) {
     long electionTimeoutNs = config.timing().electionTimeoutNs();
     NewcomerNetwork network = new NewcomerNetwork(loop, peerTls, electionTimeoutNs);
     ClusterSearch search =
-        new ClusterSearch(loop, newcomer(identity), callsOver(network), electionTimeoutNs);
-    Handler<HttpServerRequest> endpoint = network.endpoint(search::describe, search::calledBy);
+        new ClusterSearch(
+            loop, newcomer(identity), callsOver(network), met, remember, electionTimeoutNs);
+    Handler<HttpServerRequest> endpoint = network.endpoint(search);
     List<InternalListeners> listeners = new ArrayList<>();
     try {
       listeners.add(
@@ -139,12 +179,14 @@ public final class AutoBootstrap {
       search.stop(new StartException("the start has ended"));
       loop.execute(network::close);
       listeners.forEach(bound -> Futures.await(bound.close(), "closing the listeners"));
+      Promise<Void> stored = loop.promise();
+      loop.execute(() -> files.execute(stored::complete));
+      Futures.await(stored.future(), "storing the cluster that this member has met");
     }
   }
 
   private Newcomer newcomer(Identity identity) {
-    SortedMap<String, List<String>> founders = new TreeMap<>();
-    config.cluster().members().forEach((name, urls) -> founders.put(name, PeerUrls.texts(urls)));
+    SortedMap<String, List<String>> founders = founders(config);
     List<String> advertised = PeerUrls.texts(config.urls().advertisePeer());
     Member member =
         Member.newBuilder()
@@ -152,7 +194,12 @@ public final class AutoBootstrap {
             .setName(config.name())
             .addAllPeerURLs(founders.getOrDefault(config.name(), advertised))
             .build();
-    return new Newcomer(member, identity.clusterId(), founders, config.cluster().token());
+    return new Newcomer(
+        member,
+        identity.clusterId(),
+        founders,
+        config.cluster().token(),
+        config.cluster().needsInit());
   }
 
   private static ClusterSearch.Calls callsOver(NewcomerNetwork network) {

@@ -71,10 +71,14 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     return foundNew(config, cluster.token(), others.isEmpty() ? null : probe.ask(others));
   }
 
-  /** Checks the settings of a first start with initial-cluster-state auto. */
+  /** Checks the settings of a first start with initial-cluster-state auto or join. */
   static void checkAutomatic(NodeConfig config) {
     checkNotForced(config);
-    if (config.cluster().members().size() < Newcomer.MIN_FOUNDERS) {
+    if (config.cluster().members().isEmpty()) {
+      throw refuse(config, "must name the founders");
+    }
+    if (!config.cluster().needsInit()
+        && config.cluster().members().size() < Newcomer.MIN_FOUNDERS) {
       throw refuse(
           config,
           "must name at least %d founders, since initial-cluster-state is auto"

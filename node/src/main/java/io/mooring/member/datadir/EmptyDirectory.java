@@ -1,5 +1,6 @@
 package io.mooring.member.datadir;
 
+import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.base.Check;
 import io.mooring.base.OwnerOnly;
 import java.io.IOException;
@@ -9,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A data directory whose member still looks for its cluster, locked while this object is open. It
- * holds only its id, from which that of the member follows. The id outlasts a restart, since the
- * others may have made a place for it already. All methods block.
+ * holds its id, from which that of the member follows. The id outlasts a restart, since the others
+ * may have made a place for it already. So does the cluster that the member has met. All methods
+ * block.
  */
 public final class EmptyDirectory implements AutoCloseable {
 
@@ -80,6 +82,16 @@ public final class EmptyDirectory implements AutoCloseable {
   /** See {@link DirectoryFile#joining}. */
   public void setJoining(boolean joining) {
     store(new DirectoryFile(file.ids(), joining));
+  }
+
+  /** See {@link KnownClusterFile#MET}. */
+  public KnownCluster metCluster() {
+    return KnownClusterFile.MET.read(root);
+  }
+
+  /** Replaces the cluster that the member has met. One thread at a time. */
+  public void storeMetCluster(KnownCluster met) throws IOException {
+    KnownClusterFile.MET.write(root, met, syncs);
   }
 
   private void store(DirectoryFile changed) {

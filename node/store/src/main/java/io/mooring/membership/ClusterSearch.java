@@ -2,33 +2,45 @@ package io.mooring.membership;
 
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.InitAnswer;
+import io.mooring.api.internalpb.InitRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.KnownCluster;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.eventloop.Loop;
 import io.mooring.membership.NewcomerDecision.Ask;
 import io.mooring.membership.NewcomerDecision.Findings;
+import io.mooring.membership.NewcomerDecision.Place;
 import io.mooring.membership.NewcomerDecision.Spent;
 import io.mooring.membership.NewcomerDecision.Step;
 import io.mooring.membership.NewcomerDecision.Wait;
+import io.mooring.peer.NewcomerNetwork;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Looks for the place of a member without data: asks the others in rounds, and follows {@link
  * NewcomerDecision}. It asks the founders, the members that they name, and members that have called
- * it, since the leader need not be a founder. It also asks its own peer URLs. Confined to one loop,
- * except where a method says otherwise.
+ * it, since the leader need not be a founder. It also asks its own peer URLs.
+ *
+ * <p>Once it has met a cluster, it remembers that across restarts, and says so in every question
+ * and answer. So one contact with any empty member keeps all of them from founding a second
+ * cluster. Confined to one loop, except where a method says otherwise.
  */
-public final class ClusterSearch {
+public final class ClusterSearch implements NewcomerNetwork.Requests {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 
@@ -41,6 +53,8 @@ public final class ClusterSearch {
 
   /** Far above the peer URLs of a cluster. */
   private static final int MAX_LEARNED_URLS = 64;
+
+  private static final int MAX_URL_CHARS = 1_024;
 
   private static final long REPEAT_LOG_NS = TimeUnit.SECONDS.toNanos(30);
 
@@ -55,22 +69,42 @@ public final class ClusterSearch {
   private final Loop loop;
   private final Newcomer self;
   private final Calls calls;
+  private final Consumer<KnownCluster> remember;
   private final long electionTimeoutNs;
   private final Promise<Step> result;
 
   /** The oldest first. */
   private final Set<String> learnedUrls = new LinkedHashSet<>();
 
-  private boolean clusterSeen;
+  /** The calls of {@code mooring init} that the next round answers. */
+  private final List<Promise<InitAnswer>> inits = new ArrayList<>();
+
+  /** The first cluster that it has met, with the learned URLs. */
+  private KnownCluster known;
+
   private long startedNs;
   private long loggedNs;
   private volatile String waitingFor = "asking the other members";
 
-  /** Prepares a search; nothing runs before {@link #start}. */
-  public ClusterSearch(Loop loop, Newcomer self, Calls calls, long electionTimeoutNs) {
+  /**
+   * Prepares a search; nothing runs before {@link #start}.
+   *
+   * @param known what {@code remember} was given last, in an earlier start
+   * @param remember stores what the member knows of a cluster; called on the loop, never blocks
+   */
+  public ClusterSearch(
+      Loop loop,
+      Newcomer self,
+      Calls calls,
+      KnownCluster known,
+      Consumer<KnownCluster> remember,
+      long electionTimeoutNs) {
     this.loop = loop;
     this.self = self;
     this.calls = calls;
+    this.known = known;
+    this.remember = remember;
+    this.learnedUrls.addAll(known.getPeerUrlsList());
     this.electionTimeoutNs = electionTimeoutNs;
     this.result = loop.promise();
   }
@@ -99,33 +133,72 @@ public final class ClusterSearch {
     return waitingFor;
   }
 
-  /** Answers another newcomer. Fails once the search has ended: this member may have a cluster. */
+  /** Fails once the search has ended: this member may have a cluster. */
+  @Override
   public Future<ClusterDescription> describe(DescribeCluster request) {
     if (result.future().isComplete()) {
       return Future.failedFuture("this member is starting");
     }
+    // A cluster with another token may call an address that it has used before.
+    KnownCluster told = request.getKnown();
+    if (request.getKnownDigest().equals(Newcomer.knownDigest(told.getClusterId(), self.token()))) {
+      learn(told.getClusterId(), told.getPeerUrlsList());
+    }
     ClusterDescription.Builder answer = ClusterDescription.newBuilder();
-    answer.setClusterId(self.clusterId());
-    if (request.getFoundingDigest().equals(self.foundingDigest())) {
+    answer.setClusterId(self.clusterId()).setKnown(known);
+    // A founder of an older version ignores what this one knows, but cannot found without its id.
+    boolean foundsWithCaller =
+        known.getClusterId() == 0 && request.getFoundingDigest().equals(self.foundingDigest());
+    if (foundsWithCaller || request.getNewcomerId() == self.member().getID()) {
       answer.setNewcomer(self.member());
     }
     return Future.succeededFuture(answer.build());
   }
 
-  /**
-   * Learns that a member of a cluster has called. If all founders have lost their disks, this is
-   * the only sign of the members that joined later.
-   */
-  public void calledBy(Collection<String> peerUrls) {
-    clusterSeen = true;
-    learn(peerUrls);
+  /** The request counts for one round, which begins after it, and is never stored. */
+  @Override
+  public Future<InitAnswer> init(InitRequest request, boolean certified) {
+    if (result.future().isComplete()) {
+      return Future.failedFuture("this member is starting");
+    }
+    if (!certified && !request.getTokenDigest().equals(Newcomer.tokenDigest(self.token()))) {
+      return Future.succeededFuture(
+          refusal("it has another initial-cluster-token, and was shown no peer certificate"));
+    }
+    if (!self.isFirstFounder()) {
+      return Future.succeededFuture(
+          refusal(
+              "it is not the first of its founders "
+                  + String.join(", ", self.founders().keySet())));
+    }
+    Promise<InitAnswer> answer = loop.promise();
+    inits.add(answer);
+    return answer.future();
   }
 
-  private void learn(Collection<String> peerUrls) {
+  /** If all founders have lost their disks, a call is the only sign of those that joined later. */
+  @Override
+  public void greeted(PeerGreeting greeting) {
+    learn(greeting.getClusterId(), greeting.getPeerUrlsList());
+  }
+
+  private void learn(long clusterId, Collection<String> peerUrls) {
+    if (clusterId == 0 || result.future().isComplete()) {
+      return;
+    }
     for (String url : peerUrls) {
-      if (learnedUrls.add(url) && learnedUrls.size() > MAX_LEARNED_URLS) {
+      if (url.length() <= MAX_URL_CHARS
+          && learnedUrls.add(url)
+          && learnedUrls.size() > MAX_LEARNED_URLS) {
         learnedUrls.remove(learnedUrls.iterator().next());
       }
+    }
+    long firstId = known.getClusterId() == 0 ? clusterId : known.getClusterId();
+    KnownCluster now =
+        KnownCluster.newBuilder().setClusterId(firstId).addAllPeerUrls(learnedUrls).build();
+    if (!now.equals(known)) {
+      known = now;
+      remember.accept(now);
     }
   }
 
@@ -137,26 +210,34 @@ public final class ClusterSearch {
     self.founders().values().forEach(urls::addAll);
     urls.addAll(self.member().getPeerURLsList());
     DescribeCluster request =
-        DescribeCluster.newBuilder().setFoundingDigest(self.foundingDigest()).build();
+        ClusterAnnouncer.announcement(known, self.token()).toBuilder()
+            .setFoundingDigest(self.foundingDigest())
+            .setNewcomerId(self.member().getID())
+            .build();
+    List<Promise<InitAnswer>> roundInits = List.copyOf(inits);
+    inits.clear();
     Map<String, ClusterDescription> answers = new TreeMap<>();
     long timeoutNs = DESCRIBE_TIMEOUTS * electionTimeoutNs;
     Future.join(
             urls.stream()
                 .map(url -> calls.describe(url, request, timeoutNs).map(it -> answers.put(url, it)))
                 .toList())
-        .onComplete(all -> decide(answers));
+        .onComplete(all -> decide(answers, roundInits));
   }
 
-  private void decide(Map<String, ClusterDescription> answers) {
+  private void decide(
+      Map<String, ClusterDescription> answers, List<Promise<InitAnswer>> roundInits) {
     if (result.future().isComplete()) {
       return;
     }
     for (ClusterDescription answer : answers.values()) {
-      clusterSeen |= answer.getClusterId() != 0;
-      answer.getMembersList().forEach(member -> learn(member.getPeerURLsList()));
+      learn(answer.getKnown().getClusterId(), answer.getKnown().getPeerUrlsList());
+      learn(answer.getClusterId(), ClusterAnnouncer.peerUrls(answer.getMembersList()));
     }
     boolean listened = loop.nowNs() - startedNs >= LISTEN_TIMEOUTS * electionTimeoutNs;
-    Step step = NewcomerDecision.decide(self, new Findings(answers, clusterSeen, listened));
+    Findings findings = new Findings(answers, known, listened, !roundInits.isEmpty());
+    Step step = NewcomerDecision.decide(self, findings);
+    roundInits.forEach(init -> init.complete(initAnswer(step)));
     if (step instanceof Wait wait) {
       askLater(wait.reason());
     } else if (step instanceof Ask ask) {
@@ -172,6 +253,19 @@ public final class ClusterSearch {
     } else {
       result.complete(step);
     }
+  }
+
+  private InitAnswer initAnswer(Step step) {
+    if (known.getClusterId() != 0) {
+      return refusal("it knows of cluster %x".formatted(known.getClusterId()));
+    }
+    return step instanceof Place place
+        ? InitAnswer.newBuilder().setClusterId(place.clusterId()).build()
+        : InitAnswer.newBuilder().setObstacle(((Wait) step).reason()).build();
+  }
+
+  private static InitAnswer refusal(String reason) {
+    return InitAnswer.newBuilder().setRefusal(reason).build();
   }
 
   private void onAnswer(Ask ask, AsyncResult<JoinAnswer> answer) {

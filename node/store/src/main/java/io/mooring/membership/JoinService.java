@@ -1,5 +1,6 @@
 package io.mooring.membership;
 
+import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
@@ -9,6 +10,7 @@ import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.membership.LeaderDecision.Change;
 import io.mooring.membership.LeaderDecision.Facts;
+import io.mooring.membership.LeaderDecision.Probe;
 import io.mooring.membership.LeaderDecision.Refuse;
 import io.mooring.membership.LeaderDecision.Removed;
 import io.mooring.membership.LeaderDecision.Rules;
@@ -18,8 +20,10 @@ import io.mooring.raft.MemberLinks;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
@@ -38,12 +42,28 @@ public final class JoinService {
   /** Election timeouts without progress after which a learner is stalled: five minutes. */
   private static final int STALL_TIMEOUTS = 300;
 
+  private static final int PROBE_TIMEOUTS = 2;
+
+  /** Asks who answers at a peer URL. */
+  public interface Prober {
+
+    /**
+     * Resolves the URL anew, and calls it on a connection of its own.
+     *
+     * @param newcomerId the member that is expected there
+     * @return completes on the loop, and fails after the timeout
+     */
+    Future<ClusterDescription> describe(String url, long newcomerId, long timeoutNs);
+  }
+
   private final Loop loop;
   private final long memberId;
   private final Rules rules;
   private final Consensus consensus;
   private final MemberLinks links;
   private final LongPredicate receivesSnapshot;
+  private final Prober prober;
+  private final long probeTimeoutNs;
   private final long stallNs;
 
   private Map<Long, Progress> learners = Map.of();
@@ -65,6 +85,7 @@ public final class JoinService {
       Consensus consensus,
       MemberLinks links,
       LongPredicate receivesSnapshot,
+      Prober prober,
       long electionTimeoutNs) {
     this.loop = loop;
     this.memberId = memberId;
@@ -72,6 +93,8 @@ public final class JoinService {
     this.consensus = consensus;
     this.links = links;
     this.receivesSnapshot = receivesSnapshot;
+    this.prober = prober;
+    this.probeTimeoutNs = PROBE_TIMEOUTS * electionTimeoutNs;
     this.stallNs = STALL_TIMEOUTS * electionTimeoutNs;
   }
 
@@ -82,15 +105,42 @@ public final class JoinService {
 
   /** Serves {@link LeaderDecision#join}. The future never fails. */
   public Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
-    return serve(facts -> LeaderDecision.join(rules, facts, request, certified), deadlineNs);
+    return serve(facts -> LeaderDecision.join(rules, facts, request, certified, null), deadlineNs)
+        .compose(
+            step ->
+                step instanceof Probe probe
+                    ? joinAfter(probe, request, certified, deadlineNs)
+                    : Future.succeededFuture(step))
+        .map(JoinService::answer);
   }
 
   /** Serves {@link LeaderDecision#promote}. The future never fails. */
   public Future<JoinAnswer> promote(long learnerId, long deadlineNs) {
-    return serve(facts -> LeaderDecision.promote(rules, facts, learnerId), deadlineNs);
+    return serve(facts -> LeaderDecision.promote(rules, facts, learnerId), deadlineNs)
+        .map(JoinService::answer);
   }
 
-  private Future<JoinAnswer> serve(Function<Facts, Step> decision, long deadlineNs) {
+  /** Others are served meanwhile, or a stray copy at a silent URL would keep them all out. */
+  private Future<Step> joinAfter(
+      Probe probe, JoinRequest request, boolean certified, long deadlineNs) {
+    long newcomerId = request.getMember().getID();
+    Map<String, ClusterDescription> probed = new TreeMap<>();
+    List<Future<ClusterDescription>> calls =
+        probe.peerUrls().stream()
+            .map(
+                url ->
+                    prober.describe(url, newcomerId, probeTimeoutNs).map(it -> probed.put(url, it)))
+            .toList();
+    return Future.join(calls)
+        .transform(
+            all ->
+                serve(
+                    facts -> LeaderDecision.join(rules, facts, request, certified, probed),
+                    deadlineNs));
+  }
+
+  /** Carries out the changes that a decision asks for, and returns its first other step. */
+  private Future<Step> serve(Function<Facts, Step> decision, long deadlineNs) {
     if (busy) {
       return obstacle("the leader is answering another newcomer");
     }
@@ -101,7 +151,7 @@ public final class JoinService {
   }
 
   /** The read proves that a quorum is there, and brings in the changes of earlier leaders. */
-  private Future<JoinAnswer> step(Function<Facts, Step> decision, long deadlineNs) {
+  private Future<Step> step(Function<Facts, Step> decision, long deadlineNs) {
     return consensus
         .linearizable(loop, deadlineNs)
         .compose(
@@ -110,18 +160,13 @@ public final class JoinService {
                 return obstacle("the leader has changed");
               }
               Step step = decision.apply(facts(view));
-              if (step instanceof Change change) {
-                return carryOut(change, decision, deadlineNs);
-              }
-              return step instanceof Refuse refuse
-                  ? obstacle(refuse.reason())
-                  : Future.succeededFuture(
-                      JoinAnswer.newBuilder().setRemoved(step instanceof Removed).build());
+              return step instanceof Change change
+                  ? carryOut(change, decision, deadlineNs)
+                  : Future.succeededFuture(step);
             });
   }
 
-  private Future<JoinAnswer> carryOut(
-      Change change, Function<Facts, Step> decision, long deadlineNs) {
+  private Future<Step> carryOut(Change change, Function<Facts, Step> decision, long deadlineNs) {
     LOG.info("{}", change.description());
     Future<Outcome> proposed = consensus.propose(loop, change.command(), deadlineNs);
     observer.accept(change.command(), proposed);
@@ -165,7 +210,13 @@ public final class JoinService {
     return stalled;
   }
 
-  private static Future<JoinAnswer> obstacle(String reason) {
-    return Future.succeededFuture(JoinAnswer.newBuilder().setObstacle(reason).build());
+  private static Future<Step> obstacle(String reason) {
+    return Future.succeededFuture(new Refuse(reason));
+  }
+
+  private static JoinAnswer answer(Step last) {
+    return last instanceof Refuse refuse
+        ? JoinAnswer.newBuilder().setObstacle(refuse.reason()).build()
+        : JoinAnswer.newBuilder().setRemoved(last instanceof Removed).build();
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.membership;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.AddMember;
+import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.PromoteMember;
@@ -11,21 +12,24 @@ import io.mooring.machine.cluster.MemberIds;
 import io.mooring.machine.cluster.MemberTable;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What the leader does next for a newcomer. Pure functions.
  *
- * <p>A voter is removed only for a newcomer that has its peer URL, only while it is not connected,
- * and only when no learner is in that newcomer's way (R32). A newcomer waits while its vote would
- * raise the quorum beside a voter that is down. There is one newcomer at a time. It is recognized
- * by {@linkplain MemberIds#isAutomatic its id}, so a learner that an operator has added is neither
- * promoted nor dropped.
+ * <p>A voter is removed only for a newcomer that the leader itself finds at the voter's peer URL,
+ * only while it is not connected, and only when no learner is in that newcomer's way (R32). A
+ * newcomer waits while its vote would raise the quorum beside a voter that is down. There is one
+ * newcomer at a time. It is recognized by {@linkplain MemberIds#isAutomatic its id}, so a learner
+ * that an operator has added is neither promoted nor dropped.
  */
 public final class LeaderDecision {
 
-  private static final String NOT_AUTO = "the leader does not run with initial-cluster-state auto";
+  private static final String NOT_AUTO =
+      "the leader does not run with initial-cluster-state auto or join";
 
   private LeaderDecision() {}
 
@@ -39,6 +43,9 @@ public final class LeaderDecision {
    */
   public record Change(Command command, String description) implements Step {}
 
+  /** It asks who answers at these peer URLs, and decides again with the answers. */
+  public record Probe(List<String> peerUrls) implements Step {}
+
   /** The request is fulfilled. */
   public record Done() implements Step {}
 
@@ -51,7 +58,7 @@ public final class LeaderDecision {
   /**
    * The settings of the leader.
    *
-   * @param auto whether it runs with initial-cluster-state auto
+   * @param auto whether it runs with initial-cluster-state auto or join
    * @param tokenDigest see {@link Newcomer#tokenDigest}
    */
   public record Rules(long clusterId, boolean auto, ByteString tokenDigest, int maxLearners) {}
@@ -71,8 +78,15 @@ public final class LeaderDecision {
    * Returns the next step for a newcomer that asks to be added.
    *
    * @param certified whether it has shown a peer certificate for the hosts of all its peer URLs
+   * @param probed the answers to a {@link Probe} by peer URL, none for a URL that was silent; null
+   *     before one
    */
-  public static Step join(Rules rules, Facts facts, JoinRequest request, boolean certified) {
+  public static Step join(
+      Rules rules,
+      Facts facts,
+      JoinRequest request,
+      boolean certified,
+      @Nullable Map<String, ClusterDescription> probed) {
     String distrust = distrust(rules, facts, request, certified);
     if (distrust != null) {
       return new Refuse(distrust);
@@ -89,6 +103,20 @@ public final class LeaderDecision {
     String conflict = conflict(facts, newcomer, predecessors);
     if (conflict != null) {
       return new Refuse(conflict);
+    }
+    // After any removal a newcomer needs a snapshot, for which the leader must reach it anyway. So
+    // a stray copy cannot take the address in between, either.
+    if (!predecessors.isEmpty() || facts.members.hasRemoved()) {
+      List<String> urls = contestedUrls(newcomer, predecessors);
+      if (probed == null) {
+        return new Probe(urls);
+      }
+      if (!answersAt(urls, newcomer, probed)) {
+        return new Refuse(
+            ("the leader does not find this member at %s, as it resolves that; check the name"
+                    + " service and the firewall, or stop this member if it is a stray copy")
+                .formatted(String.join(",", urls)));
+      }
     }
     for (Member member : facts.members.list()) {
       if (member.getIsLearner() && MemberIds.isAutomatic(member.getID())) {
@@ -174,6 +202,26 @@ public final class LeaderDecision {
       }
     }
     return null;
+  }
+
+  /** Returns the peer URLs that the newcomer takes over, or all if it has no predecessor. */
+  private static List<String> contestedUrls(Member newcomer, List<Member> predecessors) {
+    return newcomer.getPeerURLsList().stream()
+        .filter(url -> predecessors.stream().allMatch(old -> old.getPeerURLsList().contains(url)))
+        .toList();
+  }
+
+  /** Whether the newcomer answers at one of the URLs, and no other process at any. */
+  private static boolean answersAt(
+      List<String> urls, Member newcomer, Map<String, ClusterDescription> probed) {
+    List<Long> ids =
+        urls.stream()
+            .map(probed::get)
+            .filter(Objects::nonNull)
+            .map(answer -> answer.getNewcomer().getID())
+            .distinct()
+            .toList();
+    return ids.equals(List.of(newcomer.getID()));
   }
 
   private static Step afterEarlierNewcomer(Facts facts, Member earlier, List<Member> predecessors) {

@@ -17,11 +17,16 @@ import java.util.TreeMap;
  * @param clusterId the cluster that an earlier start has joined; 0 for none
  * @param founders the sorted peer URLs of initial-cluster, by name
  * @param token initial-cluster-token
+ * @param needsInit whether only {@code mooring init} founds its cluster: initial-cluster-state join
  */
 public record Newcomer(
-    Member member, long clusterId, SortedMap<String, List<String>> founders, String token) {
+    Member member,
+    long clusterId,
+    SortedMap<String, List<String>> founders,
+    String token,
+    boolean needsInit) {
 
-  /** With fewer, the loss of one or two disks would look like the first start of a cluster. */
+  /** For auto. With fewer, the loss of one or two disks would look like a first start. */
   public static final int MIN_FOUNDERS = 3;
 
   /** Copies the founders. */
@@ -34,6 +39,20 @@ public record Newcomer(
     return digest(token);
   }
 
+  /**
+   * Returns what is equal for founders that mean the same cluster. It differs between auto and
+   * join, so a founder that waits for {@code mooring init} is no part of a cluster founded without.
+   */
+  public static ByteString foundingDigest(
+      SortedMap<String, List<String>> founders, String token, boolean needsInit) {
+    return digest((needsInit ? "join" : "") + founders + token);
+  }
+
+  /** Returns what shows that news of a cluster comes from a member with a token. */
+  static ByteString knownDigest(long clusterId, String token) {
+    return digest(Long.toHexString(clusterId) + " " + token);
+  }
+
   /** Whether it belongs to no cluster yet. */
   boolean isEmpty() {
     return clusterId == 0;
@@ -43,9 +62,13 @@ public record Newcomer(
     return isEmpty() && founders.containsKey(member.getName());
   }
 
-  /** Equal for founders that mean the same cluster. */
+  /** Whether it is the founder that decides for all. */
+  boolean isFirstFounder() {
+    return isEmptyFounder() && founders.firstKey().equals(member.getName());
+  }
+
   ByteString foundingDigest() {
-    return digest(founders + token);
+    return foundingDigest(founders, token, needsInit);
   }
 
   private static ByteString digest(String text) {

@@ -2,6 +2,7 @@ package io.mooring.membership;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.raft.InitialEntries;
 import java.util.ArrayList;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *   it finds                              it
  *   its own id in a cluster               takes that place
  *   a cluster with a leader               asks to be added, if it answers at its own peer URLs
- *   all founders, and all are empty       founds the cluster, if it is the first of them by name
+ *   all founders, and none of them has    founds the cluster, if it is the first of them by name;
+ *   data or has ever met a cluster        with join, only while mooring init asks for it
  *   anything else                         waits
  * </pre>
  *
@@ -57,27 +59,35 @@ public final class NewcomerDecision {
    * What a newcomer knows.
    *
    * @param answers of the latest round, by peer URL; none for a URL that was silent
-   * @param clusterSeen whether a member of a cluster has ever answered or called it
+   * @param known the cluster that it has met or was told of, in this start or an earlier one
    * @param listenedLongEnough whether the running members of a cluster have had time to call it
+   * @param initRequested whether {@code mooring init} has asked for this round
    */
   public record Findings(
-      Map<String, ClusterDescription> answers, boolean clusterSeen, boolean listenedLongEnough) {}
+      Map<String, ClusterDescription> answers,
+      KnownCluster known,
+      boolean listenedLongEnough,
+      boolean initRequested) {}
 
   /** Returns the next step. */
   public static Step decide(Newcomer self, Findings findings) {
     List<ClusterDescription> clusters =
         findings.answers.values().stream().filter(answer -> answer.getClusterId() != 0).toList();
     if (!clusters.isEmpty()) {
-      return join(self, findings.answers, clusters);
+      return join(self, findings, clusters);
     }
-    if (findings.clusterSeen || !self.isEmpty()) {
-      return new Wait("waiting for the members of the cluster, none of which answers now");
+    long knownId = self.isEmpty() ? findings.known.getClusterId() : self.clusterId();
+    if (knownId != 0) {
+      return new Wait(
+          ("waiting for the members of cluster %x, none of which answers now. If all are lost for"
+                  + " good, see \"A lost disk\" in docs/cluster.md")
+              .formatted(knownId));
     }
     return found(self, findings);
   }
 
-  private static Step join(
-      Newcomer self, Map<String, ClusterDescription> answers, List<ClusterDescription> clusters) {
+  private static Step join(Newcomer self, Findings findings, List<ClusterDescription> clusters) {
+    Map<String, ClusterDescription> answers = findings.answers;
     ClusterDescription newest =
         clusters.stream()
             .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))
@@ -85,17 +95,21 @@ public final class NewcomerDecision {
     long clusterId = self.isEmpty() ? newest.getClusterId() : self.clusterId();
     for (ClusterDescription cluster : clusters) {
       if (cluster.getClusterId() != clusterId) {
-        return new Wait(
-            "the members belong to different clusters, %x and %x; stop those of the wrong one"
-                .formatted(clusterId, cluster.getClusterId()));
+        return differentClusters(clusterId, cluster.getClusterId());
       }
     }
     for (Member member : newest.getMembersList()) {
       if (member.getID() == self.member().getID()) {
         // Only members that have served have a name: the directory has lost all but its id.
-        return self.isEmpty() && !member.getName().isEmpty()
-            ? new Spent()
-            : place(self, newest, member);
+        if (self.isEmpty() && !member.getName().isEmpty()) {
+          return new Spent();
+        }
+        Place place = place(self, newest, member);
+        // It may have met an older cluster since the first founder asked it.
+        long knownId = findings.known.getClusterId();
+        return place.founding && knownId != 0 && knownId != clusterId
+            ? differentClusters(knownId, clusterId)
+            : place;
       }
     }
     Map.Entry<String, ClusterDescription> leader =
@@ -105,6 +119,14 @@ public final class NewcomerDecision {
             .orElse(null);
     if (leader == null) {
       return new Wait(noLeader(newest, answers));
+    }
+    for (Map.Entry<String, ClusterDescription> other : answers.entrySet()) {
+      // A recovered member keeps the id of its cluster, whose other members may have returned.
+      if (other.getValue().getLeads() && !ids(other.getValue()).equals(ids(leader.getValue()))) {
+        return new Wait(
+            "the members at %s and %s both lead, with different members; stop the wrong cluster"
+                .formatted(leader.getKey(), other.getKey()));
+      }
     }
     Member prepared = learnerAddedByHand(self, leader.getValue());
     if (prepared != null) {
@@ -118,6 +140,16 @@ public final class NewcomerDecision {
       }
     }
     return new Ask(clusterId, leader.getKey());
+  }
+
+  private static Wait differentClusters(long someId, long otherId) {
+    return new Wait(
+        "the members belong to different clusters, %x and %x; stop those of the wrong one"
+            .formatted(someId, otherId));
+  }
+
+  private static List<Long> ids(ClusterDescription cluster) {
+    return cluster.getMembersList().stream().map(Member::getID).toList();
   }
 
   private static Place place(Newcomer self, ClusterDescription cluster, Member own) {
@@ -151,7 +183,8 @@ public final class NewcomerDecision {
       }
     }
     String waiting =
-        "waiting for a leader of cluster %x that runs with auto".formatted(cluster.getClusterId());
+        "waiting for a leader of cluster %x that runs with auto or join"
+            .formatted(cluster.getClusterId());
     return missing.isEmpty()
         ? waiting
         : "%s; missing or empty: %s. If a majority is lost for good, see docs/cluster.md"
@@ -159,9 +192,13 @@ public final class NewcomerDecision {
   }
 
   private static Step found(Newcomer self, Findings findings) {
+    boolean awaitsInit = self.needsInit() && !findings.initRequested;
+    String thenInit = awaitsInit ? "; a new cluster also waits for mooring init" : "";
     if (!self.isEmptyFounder()) {
       return new Wait(
-          "waiting for a cluster of the founders " + String.join(", ", self.founders().keySet()));
+          "waiting for a cluster of the founders "
+              + String.join(", ", self.founders().keySet())
+              + thenInit);
     }
     List<Member> founders = new ArrayList<>();
     List<String> missing = new ArrayList<>();
@@ -176,17 +213,24 @@ public final class NewcomerDecision {
       } else if (answers.isEmpty()) {
         missing.add("%s (no answer at %s)".formatted(name, String.join(",", urls)));
       } else {
-        missing.add(name + " (another name, initial-cluster or initial-cluster-token)");
+        missing.add(
+            name
+                + " (another name, initial-cluster or initial-cluster-token, or another initial-cluster-state)");
       }
     }
     if (!missing.isEmpty()) {
-      return new Wait("waiting for the founders " + String.join(", ", missing));
+      return new Wait("waiting for the founders " + String.join(", ", missing) + thenInit);
     }
     if (founders.stream().map(Member::getID).distinct().count() < founders.size()) {
       return new Wait("two founders have copies of one data directory; empty one of them");
     }
-    String first = self.founders().firstKey();
-    if (!first.equals(self.member().getName()) || !findings.listenedLongEnough) {
+    if (awaitsInit) {
+      return new Wait(
+          "all founders are there, and empty; waiting for mooring init, or for a member of an"
+              + " existing cluster");
+    }
+    if (!self.isFirstFounder() || !findings.listenedLongEnough) {
+      String first = self.founders().firstKey();
       return new Wait("all founders are there; waiting for " + first + " to found the cluster");
     }
     founders.sort(Comparator.comparing(Member::getID, Long::compareUnsigned));

@@ -1,12 +1,16 @@
 /**
- * How members without data find their way into a cluster, with {@code initial-cluster-state auto}.
- * Internal.
+ * How members without data find their way into a cluster, with {@code initial-cluster-state auto}
+ * or {@code join}. Internal.
  *
  * <pre>
  *   a newcomer                                        the leader
  *   ClusterSearch, by NewcomerDecision   -- join -->  JoinService, by LeaderDecision
- *   runs as a learner                                   removes its predecessor, adds it
+ *   runs as a learner                                   finds it at its URL, removes its
+ *                                                       predecessor, adds it
  *   Promotion, once it keeps up       -- promote -->    makes it a voter
+ *
+ *   ClusterSearch              <-- "it still exists" --  ClusterAnnouncer, of every member
+ *   ClusterSearch              <-- "found it now" -----  mooring init
  * </pre>
  *
  * <p>The two decisions are pure functions, and their drivers run on any loop, so the simulator runs

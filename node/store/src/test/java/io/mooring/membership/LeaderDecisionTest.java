@@ -3,6 +3,7 @@ package io.mooring.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.cluster.MemberIds;
@@ -10,12 +11,16 @@ import io.mooring.machine.cluster.MemberTable;
 import io.mooring.membership.LeaderDecision.Change;
 import io.mooring.membership.LeaderDecision.Done;
 import io.mooring.membership.LeaderDecision.Facts;
+import io.mooring.membership.LeaderDecision.Probe;
 import io.mooring.membership.LeaderDecision.Refuse;
 import io.mooring.membership.LeaderDecision.Removed;
 import io.mooring.membership.LeaderDecision.Rules;
 import io.mooring.membership.LeaderDecision.Step;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class LeaderDecisionTest {
@@ -51,7 +56,15 @@ class LeaderDecisionTest {
   }
 
   private Step join(Member newcomer) {
-    return LeaderDecision.join(RULES, facts(false), request(newcomer), false);
+    return join(newcomer, Map.of(newcomer.getPeerURLs(0), answerOf(newcomer)));
+  }
+
+  private Step join(Member newcomer, @Nullable Map<String, ClusterDescription> probed) {
+    return LeaderDecision.join(RULES, facts(false), request(newcomer), false, probed);
+  }
+
+  private static ClusterDescription answerOf(Member newcomer) {
+    return ClusterDescription.newBuilder().setNewcomer(newcomer).build();
   }
 
   private static void assertRefused(Step step, String reason) {
@@ -94,6 +107,25 @@ class LeaderDecisionTest {
   }
 
   @Test
+  @Covers("R32")
+  void theLeaderItselfMustFindASuccessorAtThePeerUrlThatItTakesOver() {
+    connected.remove(3L);
+    Member successor = voter(NEW_ID, "c").toBuilder().addPeerURLs("http://stray:1").build();
+    assertThat(join(successor, null)).isEqualTo(new Probe(List.of("http://c:1")));
+    String notFound = "does not find this member at http://c:1";
+    assertRefused(join(successor, Map.of()), notFound);
+    assertRefused(join(successor, Map.of("http://stray:1", answerOf(successor))), notFound);
+    ClusterDescription restarting = ClusterDescription.newBuilder().setClusterId(CLUSTER).build();
+    assertRefused(join(successor, Map.of("http://c:1", restarting)), notFound);
+    assertRefused(
+        join(successor, Map.of("http://c:1", answerOf(voter(EARLIER_ID, "c")))), notFound);
+    assertRemoves(join(successor, Map.of("http://c:1", answerOf(successor))), 3);
+
+    members = members.without(3);
+    assertRefused(join(voter(NEW_ID, "c"), Map.of()), notFound);
+  }
+
+  @Test
   void onlyAnAutomaticLearnerIsDroppedOrPromoted() {
     MemberTable three = members;
     stalled.addAll(Set.of(EARLIER_ID, 4L));
@@ -114,12 +146,14 @@ class LeaderDecisionTest {
   void joiningNeedsAutoTheTokenAndWithUsersACertificate() {
     JoinRequest request = request(voter(NEW_ID, "d"));
     Rules manual = new Rules(CLUSTER, false, RULES.tokenDigest(), 1);
-    assertRefused(LeaderDecision.join(manual, facts(false), request, true), "auto");
+    assertRefused(LeaderDecision.join(manual, facts(false), request, true, null), "auto");
     JoinRequest noToken = request.toBuilder().clearTokenDigest().build();
-    assertRefused(LeaderDecision.join(RULES, facts(false), noToken, true), "token");
+    assertRefused(LeaderDecision.join(RULES, facts(false), noToken, true, null), "token");
     JoinRequest elsewhere = request.toBuilder().setClusterId(CLUSTER + 1).build();
-    assertRefused(LeaderDecision.join(RULES, facts(false), elsewhere, true), "another cluster");
-    assertRefused(LeaderDecision.join(RULES, facts(true), request, false), "has users");
-    assertThat(LeaderDecision.join(RULES, facts(true), request, true)).isInstanceOf(Change.class);
+    assertRefused(
+        LeaderDecision.join(RULES, facts(false), elsewhere, true, null), "another cluster");
+    assertRefused(LeaderDecision.join(RULES, facts(true), request, false, null), "has users");
+    assertThat(LeaderDecision.join(RULES, facts(true), request, true, null))
+        .isInstanceOf(Change.class);
   }
 }

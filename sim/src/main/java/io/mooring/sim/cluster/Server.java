@@ -9,6 +9,8 @@ import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
+import io.mooring.api.internalpb.KnownCluster;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberIds;
 import io.mooring.membership.ClusterSearch;
@@ -51,6 +53,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   static final class Disk {
     DirectoryIds ids;
     long clusterId;
+    KnownCluster met = KnownCluster.getDefaultInstance();
 
     /** Null until the server has found its place. */
     @Nullable Member member;
@@ -150,8 +153,12 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
             .setName(name())
             .addPeerURLs(url);
     SimLoop loop = world.scheduler.loop("search-" + number);
-    Newcomer newcomer = new Newcomer(self.build(), 0, run.founders, TOKEN);
-    search = new Search(loop, new ClusterSearch(loop, newcomer, this, ELECTION_TIMEOUT_NS));
+    Newcomer newcomer = new Newcomer(self.build(), 0, run.founders, TOKEN, false);
+    search =
+        new Search(
+            loop,
+            new ClusterSearch(
+                loop, newcomer, this, disk.met, met -> disk.met = met, ELECTION_TIMEOUT_NS));
     search.search.start().onSuccess(this::searched);
   }
 
@@ -206,6 +213,15 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
             life.raft,
             new Links(life),
             id -> world.member(id) != null && world.network.receives(memberOf(id)),
+            (to, newcomerId, timeoutNs) ->
+                run.call(
+                    this,
+                    life.peerLoop,
+                    run.serverAt(to),
+                    timeoutNs,
+                    other ->
+                        other.answer(
+                            DescribeCluster.newBuilder().setNewcomerId(newcomerId).build())),
             ELECTION_TIMEOUT_NS);
     process = new Running(life, new DirectoryGuard(member.id, disk.ids, this), newcomers);
     life.peerLoop.execute(() -> awaitServing(life));
@@ -305,7 +321,11 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     Running caller = Objects.requireNonNull(other.process());
     Running running = process();
     if (search != null) {
-      search.search.calledBy(List.of(other.url));
+      search.search.greeted(
+          PeerGreeting.newBuilder()
+              .setClusterId(other.disk.clusterId)
+              .addPeerUrls(other.url)
+              .build());
     }
     if (running == null) {
       return false;

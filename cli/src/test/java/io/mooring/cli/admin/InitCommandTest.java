@@ -1,0 +1,52 @@
+package io.mooring.cli.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.MooringMember;
+import io.mooring.cli.Terminal;
+import io.mooring.testing.Tools;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class InitCommandTest {
+
+  @Test
+  @Tag("long")
+  void initReadsTheSettingsOfAMemberAndFoundsOnce(@TempDir Path directory) throws Exception {
+    String url = "http://127.0.0.1:" + Tools.freePort();
+    String settings = "initial-cluster: a=%s\ninitial-cluster-token: own\n".formatted(url);
+    Path file = Files.writeString(directory.resolve("mooring.yml"), settings);
+    CompletableFuture<MooringMember> starting =
+        MooringMember.builder()
+            .set("name", "a")
+            .set("data-dir", directory.resolve("a").toString())
+            .set("listen-client-urls", "http://127.0.0.1:" + Tools.freePort())
+            .set("listen-peer-urls", url)
+            .set("initial-advertise-peer-urls", url)
+            .set("initial-cluster", "a=" + url)
+            .set("initial-cluster-token", "own")
+            .set("initial-cluster-state", "join")
+            .startAsync();
+    try {
+      Terminal terminal = new Terminal();
+      assertThatThrownBy(() -> terminal.run("init --initial-cluster a=" + url))
+          .hasMessageContaining("another initial-cluster-token");
+      assertThat(terminal.output("init --command-timeout 2m --config-file", file.toString()))
+          .matches("founded cluster [0-9a-f]+ of a\n");
+      assertThat(starting.join().isRunning()).isTrue();
+
+      terminal.environment(Map.of("MOORING_INITIAL_CLUSTER", "a=" + url));
+      assertThatThrownBy(() -> terminal.run("init")).hasMessageContainingAll("refused", "already");
+    } finally {
+      if (!starting.cancel(true)) {
+        starting.join().close();
+      }
+    }
+  }
+}

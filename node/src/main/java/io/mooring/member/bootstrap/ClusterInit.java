@@ -1,0 +1,192 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.InitAnswer;
+import io.mooring.api.internalpb.InitRequest;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.membership.Newcomer;
+import io.mooring.net.dial.ConnectFailure;
+import io.mooring.net.tls.Tls;
+import io.mooring.peer.NewcomerNetwork;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * What {@code mooring init} does. It asks every founder whether it knows of a cluster, tells the
+ * first of them to found one, and waits until that cluster serves. The first founder checks again,
+ * also with members that the command does not reach. Confined to one loop.
+ */
+public final class ClusterInit {
+
+  private static final long DESCRIBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
+  private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final VertxLoop loop;
+  private final NewcomerNetwork network;
+  private final SortedMap<String, List<String>> founders;
+  private final InitRequest request;
+  private final Consumer<String> progress;
+  private final Promise<Long> result;
+
+  private long deadlineNs;
+  private String waitingFor = "";
+
+  private ClusterInit(VertxLoop loop, NodeConfig config, Tls tls, Consumer<String> progress) {
+    this.loop = loop;
+    this.network = new NewcomerNetwork(loop, tls, DESCRIBE_TIMEOUT_NS);
+    this.founders = AutoBootstrap.founders(config);
+    this.request =
+        InitRequest.newBuilder()
+            .setTokenDigest(Newcomer.tokenDigest(config.cluster().token()))
+            .build();
+    this.progress = progress;
+    this.result = loop.promise();
+  }
+
+  /**
+   * Founds a cluster. Blocks.
+   *
+   * @param config has the founders and the token
+   * @param tls for peer URLs with https
+   * @param progress takes what the command waits for, whenever that changes
+   * @return the id of the cluster
+   * @throws StartException if a member refuses, or the time is up
+   */
+  public static long run(NodeConfig config, Tls tls, Duration timeout, Consumer<String> progress) {
+    if (config.cluster().members().isEmpty()) {
+      throw new StartException("init: initial-cluster must name the founders");
+    }
+    Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(1));
+    try {
+      VertxLoop loop = new VertxLoop(vertx.getOrCreateContext());
+      ClusterInit init = new ClusterInit(loop, config, tls, progress);
+      loop.execute(() -> init.start(timeout.toNanos()));
+      return Futures.awaitWithoutLimit(init.result.future(), "init");
+    } finally {
+      Futures.await(vertx.close(), "closing the connections");
+    }
+  }
+
+  private void start(long timeoutNs) {
+    deadlineNs = loop.nowNs() + timeoutNs;
+    attempt();
+  }
+
+  private void attempt() {
+    Map<String, String> failures = new TreeMap<>();
+    describeAll(failures).onSuccess(answers -> onDescribed(answers, failures));
+  }
+
+  private void onDescribed(Map<String, ClusterDescription> answers, Map<String, String> failures) {
+    for (Map.Entry<String, ClusterDescription> answer : answers.entrySet()) {
+      long ownId = answer.getValue().getClusterId();
+      long knownId = ownId != 0 ? ownId : answer.getValue().getKnown().getClusterId();
+      if (knownId != 0) {
+        fail(
+            "refused: the member at %s %s cluster %x already, and empty members join that by"
+                    .formatted(answer.getKey(), ownId != 0 ? "belongs to" : "has met", knownId)
+                + " themselves; see docs/cluster.md");
+        return;
+      }
+    }
+    String first = founders.firstKey();
+    List<String> urls = founders.getOrDefault(first, List.of());
+    String url = urls.stream().filter(answers::containsKey).findFirst().orElse(null);
+    if (url == null) {
+      String reason = "%s: %s".formatted(urls.get(0), failures.get(urls.get(0)));
+      retry("waiting for the founder %s (%s)".formatted(first, reason), this::attempt);
+    } else {
+      // The last attempt gets its answer, too, or it would found a cluster and report a failure.
+      long timeoutNs = Math.max(0, deadlineNs - loop.nowNs()) + 2 * DESCRIBE_TIMEOUT_NS;
+      network.init(url, request, timeoutNs).onComplete(answer -> onAnswer(first, answer));
+    }
+  }
+
+  private void onAnswer(String first, AsyncResult<InitAnswer> answer) {
+    if (answer.failed()) {
+      retry(
+          "no answer of the founder %s (%s)"
+              .formatted(first, ConnectFailure.reason(answer.cause())),
+          this::attempt);
+    } else if (answer.result().hasClusterId()) {
+      awaitServing(answer.result().getClusterId());
+    } else if (answer.result().hasRefusal()) {
+      fail("refused by the founder %s: %s".formatted(first, answer.result().getRefusal()));
+    } else {
+      retry(answer.result().getObstacle(), this::attempt);
+    }
+  }
+
+  private void awaitServing(long clusterId) {
+    describeAll(new TreeMap<>())
+        .onSuccess(
+            answers -> {
+              if (answers.values().stream().anyMatch(answer -> serves(answer, clusterId))) {
+                result.complete(clusterId);
+              } else {
+                retry(
+                    "cluster %x is founded; waiting for its members to start".formatted(clusterId),
+                    () -> awaitServing(clusterId));
+              }
+            });
+  }
+
+  /** A member has a name once it has served. */
+  private static boolean serves(ClusterDescription cluster, long clusterId) {
+    return cluster.getClusterId() == clusterId
+        && cluster.getMembersCount() > 0
+        && cluster.getMembersList().stream().noneMatch(member -> member.getName().isEmpty());
+  }
+
+  /** Returns the answers by peer URL, and puts the reason of each silence into the failures. */
+  private Future<Map<String, ClusterDescription>> describeAll(Map<String, String> failures) {
+    Map<String, ClusterDescription> answers = new TreeMap<>();
+    List<Future<ClusterDescription>> calls = new ArrayList<>();
+    for (List<String> urls : founders.values()) {
+      for (String url : urls) {
+        calls.add(
+            network
+                .describe(url, DescribeCluster.getDefaultInstance(), DESCRIBE_TIMEOUT_NS)
+                .andThen(
+                    answer -> {
+                      if (answer.succeeded()) {
+                        answers.put(url, answer.result());
+                      } else {
+                        failures.put(url, ConnectFailure.reason(answer.cause()));
+                      }
+                    }));
+      }
+    }
+    return Future.join(calls).transform(all -> Future.succeededFuture(answers));
+  }
+
+  private void retry(String reason, Runnable step) {
+    if (loop.nowNs() - deadlineNs >= 0) {
+      fail("timed out: " + reason);
+      return;
+    }
+    if (!reason.equals(waitingFor)) {
+      waitingFor = reason;
+      progress.accept(reason);
+    }
+    loop.timer(RETRY_NS, step);
+  }
+
+  private void fail(String reason) {
+    result.fail(new StartException("init: " + reason));
+  }
+}
