@@ -5,6 +5,7 @@ import io.mooring.client.KeyValue;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +28,26 @@ record Difference(
     /** The key is newer, and stays. */
     KEEP,
     /** The key has or had a lease. Writing it would bring back a dead instance, or break a lock. */
-    SKIP;
+    SKIP_LEASED,
+    /** The key is a record of Mooring, or belongs to one. See {@link ProtectedKeys}. */
+    SKIP_OWN,
+    /** The key is or was locked through Consul's API. */
+    SKIP_LOCKED,
+    /** The key may be locked, and the user may not read whether it is. */
+    SKIP_UNCHECKED;
 
     boolean writes() {
-      return this != KEEP && this != SKIP;
+      return this == RESTORE || this == CHANGE || this == DELETE;
     }
+
+    /** Returns its name in the output. */
+    String word() {
+      return writes() || this == KEEP ? name().toLowerCase(Locale.ROOT) : "skip";
+    }
+  }
+
+  Difference with(Action other) {
+    return new Difference(other, key, current, earlier, modRevision);
   }
 
   /** A key with its value, from a store or from a backup. */
@@ -76,7 +92,7 @@ record Difference(
   }
 
   private static Action unlessLeased(Version version, Action action) {
-    return version.lease == 0 ? action : Action.SKIP;
+    return version.lease == 0 ? action : Action.SKIP_LEASED;
   }
 
   private static @Nullable Version next(Iterator<Version> keys) {

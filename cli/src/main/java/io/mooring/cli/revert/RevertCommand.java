@@ -11,6 +11,7 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.command.Values;
 import io.mooring.cli.revert.Difference.Action;
 import io.mooring.cli.revert.Difference.Version;
+import io.mooring.cli.revert.ProtectedKeys.State;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
@@ -25,7 +26,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Option;
       "Puts keys back to what they were at a revision, or in a backup.",
       "",
       "Without --apply it only shows what it would do. It writes new revisions, so watchers follow."
-          + " Keys with leases are skipped. The exit code is 1 if another client has written one of"
+          + " Keys with leases or locks, and Mooring's own records, are skipped. The exit code is 1 if another client has written one of"
           + " the keys meanwhile."
     })
 public final class RevertCommand extends ClientCommand {
@@ -86,14 +87,18 @@ public final class RevertCommand extends ClientCommand {
     }
     KeyRange range = keys.range();
     BlockingClient store = cluster.client().blocking();
-    Iterator<Version> earlier = readEarlier(store, range);
+    State earlier = readEarlier(store, range);
+    Iterator<Version> earlierKeys = earlier.scan(range);
     long revision = store.execute(Get.of(range).countOnly()).revision();
+    State current = stateAt(store, revision);
     List<Difference> differences =
-        Difference.between(scan(store, range, revision), earlier, deleteNewer);
+        Difference.between(current.scan(range), earlierKeys, deleteNewer).stream()
+            .map(new ProtectedKeys(current, earlier)::protect)
+            .toList();
     List<Difference> changes = differences.stream().filter(it -> it.action().writes()).toList();
     differences.stream()
         .filter(it -> !apply || !it.action().writes())
-        .forEach(it -> show(invocation, it, word(it.action())));
+        .forEach(it -> show(invocation, it, it.action().word()));
     noteUntouched(differences, invocation.err());
     if (changes.isEmpty()) {
       invocation.err().println("mooring: there is nothing to write");
@@ -107,33 +112,34 @@ public final class RevertCommand extends ClientCommand {
     return conflicts == 0 ? 0 : 1;
   }
 
-  private Iterator<Version> readEarlier(BlockingClient store, KeyRange range) {
+  private State readEarlier(BlockingClient store, KeyRange range) {
     if (backup == null) {
-      return scan(
-          store,
-          range,
-          Values.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
+      return stateAt(
+          store, Values.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
     }
     if (!Files.isRegularFile(backup)) {
       throw UsageException.invalid("from", backup.toString(), "no such file");
     }
     try {
-      return BackupKeys.read(backup, key -> range.contains(Bytes.of(key.toByteArray()))).stream()
-          .map(
-              stored ->
-                  new Version(
-                      Bytes.of(stored.getKey().toByteArray()),
-                      Bytes.of(stored.getValue().toByteArray()),
-                      stored.getLease(),
-                      stored.getModRevision()))
-          .iterator();
+      Predicate<Bytes> wanted = key -> range.contains(key) || ProtectedKeys.isOwnRecord(key);
+      List<Version> versions =
+          BackupKeys.read(backup, key -> wanted.test(Bytes.of(key.toByteArray()))).stream()
+              .map(
+                  stored ->
+                      new Version(
+                          Bytes.of(stored.getKey().toByteArray()),
+                          Bytes.of(stored.getValue().toByteArray()),
+                          stored.getLease(),
+                          stored.getModRevision()))
+              .toList();
+      return part -> versions.stream().filter(it -> part.contains(it.key())).iterator();
     } catch (IOException e) {
       throw new StartException("revert: " + backup + ": " + e.getMessage());
     }
   }
 
-  private static Iterator<Version> scan(BlockingClient store, KeyRange range, long revision) {
-    return store.scan(Get.of(range).atRevision(revision)).map(Version::of).iterator();
+  private static State stateAt(BlockingClient store, long revision) {
+    return range -> store.scan(Get.of(range).atRevision(revision)).map(Version::of).iterator();
   }
 
   private void write(
@@ -144,7 +150,7 @@ public final class RevertCommand extends ClientCommand {
             store,
             change -> {
               written++;
-              show(invocation, change, word(change.action()));
+              show(invocation, change, change.action().word());
             },
             change -> {
               conflicts++;
@@ -169,23 +175,27 @@ public final class RevertCommand extends ClientCommand {
   }
 
   private static void noteUntouched(List<Difference> differences, PrintStream err) {
-    long newer = differences.stream().filter(it -> it.action() == Action.KEEP).count();
-    long leased = differences.stream().filter(it -> it.action() == Action.SKIP).count();
-    if (newer > 0) {
-      err.println(
-          "mooring: keeping " + count(newer) + " that did not exist then; see --delete-newer");
-    }
-    if (leased > 0) {
-      err.println("mooring: skipping " + count(leased) + " with a lease");
+    for (Action action : Action.values()) {
+      long number = differences.stream().filter(it -> it.action() == action).count();
+      String keys = count(number);
+      String note =
+          switch (action) {
+            case RESTORE, CHANGE, DELETE -> null;
+            case KEEP -> "keeping " + keys + " that did not exist then; see --delete-newer";
+            case SKIP_LEASED -> "skipping " + keys + " with a lease";
+            case SKIP_OWN -> "skipping " + keys + " that Mooring manages itself";
+            case SKIP_LOCKED -> "skipping " + keys + " with a lock of Consul, now or then";
+            case SKIP_UNCHECKED ->
+                "skipping " + keys + " of Consul's KV: only the role root can see their locks";
+          };
+      if (note != null && number > 0) {
+        err.println("mooring: " + note);
+      }
     }
   }
 
   private static String count(long keys) {
     return keys == 1 ? "1 key" : keys + " keys";
-  }
-
-  private static String word(Action action) {
-    return action.name().toLowerCase(Locale.ROOT);
   }
 
   private void show(Invocation invocation, Difference difference, String word) {
