@@ -152,7 +152,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: no backup has been taken for hours'
-          description: 'Look at mooring-backup.service or the CronJob, or run mooring snapshot save DIRECTORY --keep 24 every hour.'
+          description: 'Look at mooring-backup.service or the CronJob, or run mooring snapshot save DIRECTORY --keep 24 --keep-daily 7 every hour.'
       - alert: MooringLeasesHeld
         expr: mooring_leases_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}

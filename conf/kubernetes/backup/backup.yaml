@@ -7,8 +7,9 @@ metadata:
 spec:
   accessModes: [ReadWriteOnce]
   resources:
-    # For one backup more than --keep.
-    requests: {storage: 20Gi}
+    # For --keep, --keep-daily and the new backup: 32 files of a store at its quota of 2 GiB, and
+    # a quarter more for their format. On a smaller volume the oldest backups are deleted earlier.
+    requests: {storage: 80Gi}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -40,7 +41,7 @@ spec:
           containers:
             - name: backup
               image: mooring
-              args: [snapshot, save, /backups, --keep, "24", --endpoints, "mooring:2379"]
+              args: [snapshot, save, /backups, --keep, "24", --keep-daily, "7", --endpoints, "mooring:2379"]
               # With users: ETCDCTL_USER and ETCDCTL_PASSWORD. With TLS: ETCDCTL_CERTS_DIR=/tls.
               envFrom:
                 - secretRef: {name: mooring-backup, optional: true}

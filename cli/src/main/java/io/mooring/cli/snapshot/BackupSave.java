@@ -18,13 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a snapshot of a running member of Mooring or etcd. The client's {@link SnapshotDownload}
  * writes the file; this class shows the progress, and gives up a member that is silent.
  */
-final class BackupSave {
+final class BackupSave implements SnapshotDownload.Progress {
 
   /** Notes that the member prepares the snapshot, within one period of allowed silence. */
   private static final int NOTES = 12;
@@ -36,6 +37,7 @@ final class BackupSave {
   private final RemoteCluster connection;
   private final PrintStream err;
   private final Duration silence;
+  private final LongConsumer makeRoom;
   private final SnapshotDownload download;
 
   /** Gets a permit for each message, and for the end. */
@@ -44,12 +46,18 @@ final class BackupSave {
   private volatile boolean receiving;
   private long shownNs = System.nanoTime();
 
-  private BackupSave(Path file, RemoteCluster connection, PrintStream err, Duration silence) {
+  private BackupSave(
+      Path file,
+      RemoteCluster connection,
+      PrintStream err,
+      Duration silence,
+      LongConsumer makeRoom) {
+    this.makeRoom = makeRoom;
     this.file = file;
     this.connection = connection;
     this.err = err;
     this.silence = silence;
-    download = new SnapshotDownload(connection.transport(), file, this::onWritten);
+    download = new SnapshotDownload(connection.transport(), file, this);
   }
 
   /**
@@ -58,10 +66,16 @@ final class BackupSave {
    * @param file an absolute path
    * @param err takes the progress
    * @param silence how long the member may pause once it has begun to send
+   * @param makeRoom gets the size in bytes before anything is written, on another thread
    * @throws StartException when there is no complete snapshot; no file is left behind
    */
   static void run(
-      Path file, RemoteCluster connection, PrintStream out, PrintStream err, Duration silence) {
+      Path file,
+      RemoteCluster connection,
+      PrintStream out,
+      PrintStream err,
+      Duration silence,
+      LongConsumer makeRoom) {
     if (file.getParent() == null || Files.isDirectory(file)) {
       throw new StartException("snapshot save: " + file + " is a directory");
     }
@@ -71,7 +85,7 @@ final class BackupSave {
     // Nothing limits the time until the first message, because the member may read a large store
     // for many minutes. Other calls show whether there is a member at all, and still is.
     connection.await(connection.client().cluster().status());
-    BackupSave save = new BackupSave(file, connection, err, silence);
+    BackupSave save = new BackupSave(file, connection, err, silence, makeRoom);
     Thread interrupted = new Thread(save::removePart, "remove-part");
     Runtime.getRuntime().addShutdownHook(interrupted);
     try {
@@ -110,7 +124,13 @@ final class BackupSave {
     }
   }
 
-  private void onWritten(long fileBytes, long remainingBytes) {
+  @Override
+  public void onSize(long bytes) {
+    makeRoom.accept(bytes);
+  }
+
+  @Override
+  public void onWritten(long fileBytes, long remainingBytes) {
     receiving = true;
     activity.release();
     if (System.nanoTime() - shownNs >= PROGRESS_NS) {
@@ -148,6 +168,9 @@ final class BackupSave {
   }
 
   private String explain(@Nullable Throwable failure) {
+    if (failure instanceof StartException e) {
+      return String.valueOf(e.getMessage());
+    }
     if (failure instanceof UncheckedIOException e && e.getCause() != null) {
       return file
           + ": "

@@ -6,13 +6,18 @@ import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.ConnectionOptions;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.command.Values;
+import io.mooring.cli.snapshot.BackupDirectory.Retention;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.IOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -44,14 +49,34 @@ final class SaveCommand implements Command {
       order = 1,
       paramLabel = "N",
       description =
-          "then deletes all but this cluster's N newest backups in the directory [all stay]")
+          "then deletes all but this cluster's N newest backups in the directory; on a full disk, old ones go first [all stay]")
   private @Nullable String keepText;
+
+  @Option(
+      names = "--keep-daily",
+      order = 2,
+      paramLabel = "N",
+      description = "with --keep, also keeps the last backup of each of N days [0]")
+  private String keepDailyText = "0";
+
+  @Option(
+      names = "--min-free",
+      order = 3,
+      paramLabel = "PERCENT",
+      description = "with --keep, leaves this share of the disk to others [0]")
+  private String minFreeText = "0";
 
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
   @Override
   public int run(Invocation invocation) {
     long keep = keepText == null ? 0 : Values.number("keep", keepText, 1, Long.MAX_VALUE);
+    Retention retention =
+        new Retention(keep, Values.number("keep-daily", keepDailyText, 0, Long.MAX_VALUE));
+    long minFreePercent = Values.number("min-free", minFreeText, 0, 100);
+    if (keep == 0 && (retention.days() > 0 || minFreePercent > 0)) {
+      throw UsageException.syntax("snapshot save: --keep-daily and --min-free need --keep");
+    }
     if (target.toString().isEmpty()) {
       throw UsageException.invalid("snapshot save: FILE is empty");
     }
@@ -64,11 +89,15 @@ final class SaveCommand implements Command {
     try (RemoteCluster cluster = connection.open(invocation)) {
       source = BackupSource.choose(cluster);
     }
-    BackupDirectory directory = new BackupDirectory(path, source.clusterId());
-    Path file =
-        intoDirectory ? directory.fileFor(invocation.clock().instant(), source.revision()) : path;
+    BackupDirectory directory =
+        new BackupDirectory(
+            path, source.clusterId(), invocation.clock().instant(), source.revision());
+    Rotation rotation = new Rotation(directory, retention, minFreePercent, invocation);
+    Path file = intoDirectory ? directory.newFile() : path;
+    LongConsumer makeRoom =
+        keep > 0 ? bytes -> rotation.makeRoom(bytes, source.upToDate()) : bytes -> {};
     try (RemoteCluster member = connection.openAt(invocation, source.endpoint())) {
-      BackupSave.run(file, member, invocation.out(), invocation.err(), SILENCE);
+      BackupSave.run(file, member, invocation.out(), invocation.err(), SILENCE, makeRoom);
     }
     // A balancer may have led the download to another member than the one that was chosen.
     boolean lagging = intoDirectory && verify(file).revision() < source.revision();
@@ -79,7 +108,7 @@ final class SaveCommand implements Command {
               "mooring: the backup may be old: no leader has confirmed that %s is up to date%s%n",
               source.endpoint(), keep > 0 ? ". So all older backups stay" : "");
     } else if (keep > 0) {
-      prune(directory, file, source.revision(), keep, invocation);
+      rotation.prune();
     }
     return 0;
   }
@@ -96,21 +125,87 @@ final class SaveCommand implements Command {
     }
   }
 
-  private static void prune(
-      BackupDirectory directory, Path saved, long revision, long keep, Invocation invocation) {
-    try {
-      BackupDirectory.Pruned pruned = directory.prune(saved, revision, keep);
-      pruned.deleted().forEach(file -> invocation.out().println("deleted " + file));
-      if (pruned.ahead() > 0) {
-        invocation
-            .err()
-            .printf(
-                "mooring: %d earlier backups have a higher revision than the cluster has now, and"
-                    + " stay. If it has lost its data, restore one of them%n",
-                pruned.ahead());
+  /** Deletes old backups for a new one, and tells the user. */
+  private record Rotation(
+      BackupDirectory directory, Retention retention, long minFreePercent, Invocation invocation) {
+
+    /**
+     * Runs before the new backup is written.
+     *
+     * @param upToDate a backup that may be old displaces none
+     * @throws StartException if it cannot fit; nothing is deleted then
+     */
+    void makeRoom(long fileBytes, boolean upToDate) {
+      try {
+        long missingBytes = missingBytes(fileBytes);
+        if (missingBytes <= 0) {
+          return;
+        }
+        List<Path> displaced = upToDate ? directory.toFree(missingBytes, retention) : List.of();
+        if (displaced.isEmpty()) {
+          throw new StartException(
+              "the disk of %s lacks %s for a backup of %s%s, and %s"
+                  .formatted(
+                      directory.path(),
+                      MemberText.size(missingBytes),
+                      MemberText.size(fileBytes),
+                      minFreePercent > 0 ? " with --min-free " + minFreePercent : "",
+                      upToDate
+                          ? "the old backups that may be deleted are too few. Free or enlarge it"
+                          : "without a leader no old backup is deleted"));
+        }
+        if (!directory.surplus(retention).containsAll(displaced)) {
+          invocation
+              .err()
+              .printf(
+                  "mooring: the disk of %s is too full for all backups that should stay; the"
+                      + " oldest are deleted%n",
+                  directory.path());
+        }
+        delete(displaced);
+      } catch (IOException e) {
+        throw new StartException("cannot make room for the backup: " + e);
       }
-    } catch (IOException e) {
-      throw new StartException("snapshot save: cannot delete old backups: " + e);
+    }
+
+    private long missingBytes(long fileBytes) throws IOException {
+      FileStore disk;
+      try {
+        disk = Files.getFileStore(directory.path());
+      } catch (IOException e) {
+        return 0; // as in a chroot, where Java finds no mount point; the backup may well fit
+      }
+      if (disk.getTotalSpace() == 0) {
+        return 0; // some network file systems tell no sizes
+      }
+      long overheadBytes = fileBytes / 100; // the hash, and the file system's own blocks
+      long reservedBytes = disk.getTotalSpace() / 100 * minFreePercent;
+      return fileBytes + overheadBytes + reservedBytes - disk.getUsableSpace();
+    }
+
+    /** Runs when the new backup is saved and verified. */
+    void prune() {
+      try {
+        delete(directory.surplus(retention));
+        long ahead = directory.countAhead();
+        if (ahead > 0) {
+          invocation
+              .err()
+              .printf(
+                  "mooring: %d earlier backups have a higher revision than the cluster has now, and"
+                      + " stay. If it has lost its data, restore one of them%n",
+                  ahead);
+        }
+      } catch (IOException e) {
+        throw new StartException("snapshot save: cannot delete old backups: " + e);
+      }
+    }
+
+    private void delete(List<Path> files) throws IOException {
+      for (Path file : files) {
+        Files.deleteIfExists(file);
+        invocation.out().println("deleted " + file);
+      }
     }
   }
 }

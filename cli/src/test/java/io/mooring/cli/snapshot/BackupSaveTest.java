@@ -191,7 +191,7 @@ class BackupSaveTest {
     try (RemoteCluster cluster =
         new RemoteCluster(
             Map.of("endpoints", "127.0.0.1:" + member.port()), Duration.ofSeconds(30))) {
-      BackupSave.run(file, cluster, out, err, silence);
+      BackupSave.run(file, cluster, out, err, silence, bytes -> {});
     }
   }
 }

@@ -11,8 +11,10 @@ import io.vertx.core.net.NetClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +98,35 @@ class SaveCommandTest {
     assertThat(lastBackupMetric()).isGreaterThanOrEqualTo(began);
     assertThatThrownBy(() -> terminal.run("snapshot save --keep 2", backups + "/absent"))
         .hasMessageContaining("needs a directory");
+  }
+
+  @Test
+  void thePartOfAKilledSaveIsDeletedButNotThatOfARunningOne() throws IOException {
+    cluster.start("a");
+    Path killed =
+        Files.createFile(backups.resolve("mooring-1-20200101T000000Z-r1.db.12345678.part"));
+    Path running = Files.createFile(backups.resolve("other.db.87654321.part"));
+    Path foreign = Files.createFile(backups.resolve("film.12345678.part"));
+    try (FileChannel writer = FileChannel.open(running, StandardOpenOption.WRITE)) {
+      writer.lock();
+      save(1, 1);
+    }
+    assertThat(killed).doesNotExist();
+    assertThat(List.of(running, foreign)).allMatch(Files::exists);
+  }
+
+  @Test
+  void aBackupThatCannotFitDeletesNothing() throws IOException {
+    cluster.start("a");
+    save(1, 2);
+    save(2, 2);
+    List<String> before = names();
+
+    assertThatThrownBy(
+            () -> terminal.run("snapshot save --keep 1 --min-free 100", backups.toString()))
+        .hasMessageContainingAll("the disk of " + backups + " lacks ", "--min-free 100");
+
+    assertThat(names()).containsExactlyInAnyOrderElementsOf(before);
   }
 
   @Test

@@ -6,12 +6,7 @@ import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.security.DigestException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -22,14 +17,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a snapshot to a file whose name ends with {@code .part}, and renames that when it is
- * complete and synced. So nobody finds half a snapshot, and two downloads may have the same target.
- * The stream's last message is the SHA-256 of all before it. The file is written in a mailbox.
+ * Writes a snapshot to a {@link PartFile}, in a mailbox. The stream's last message is the SHA-256
+ * of all before it.
  */
 public final class SnapshotDownload implements Stream.Observer<SnapshotResponse> {
 
-  /** Is called on a callback thread, after each message has been written. */
+  /** Is called on a callback thread. An exception ends the download. */
   public interface Progress {
+    /** Tells the size of the snapshot without its hash, before anything is written. */
+    default void onSize(long bytes) {}
+
+    /** Is called after each message has been written. */
     void onWritten(long fileBytes, long remainingBytes);
   }
 
@@ -48,8 +46,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   private final CompletableFuture<Long> result = new CompletableFuture<>();
   private final Stream<SnapshotRequest, SnapshotResponse> stream;
   private final AtomicInteger backlog = new AtomicInteger();
-  private @Nullable Path temporary;
-  private @Nullable FileChannel channel;
+  private @Nullable PartFile part;
   private byte[] last = new byte[0];
   private long fileBytes;
   private boolean discarded;
@@ -104,8 +101,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   public CompletableFuture<Long> start() {
     perform(
         () -> {
-          temporary = Files.createTempFile(file.getParent(), file.getFileName() + ".", ".part");
-          channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
+          part = PartFile.create(file);
           if (!transport.loop.execute(() -> transport.submit(stream))) {
             throw Transport.closedError();
           }
@@ -136,9 +132,11 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
         () -> {
           digest.update(last);
           last = chunk.getBlob().toByteArray();
-          for (ByteBuffer bytes = ByteBuffer.wrap(last); bytes.hasRemaining(); ) {
-            fileBytes += Objects.requireNonNull(channel).write(bytes);
+          if (fileBytes == 0) {
+            progress.onSize(last.length + chunk.getRemainingBytes());
           }
+          Objects.requireNonNull(part).append(last);
+          fileBytes += last.length;
           progress.onWritten(fileBytes, chunk.getRemainingBytes());
           if (backlog.decrementAndGet() == MAX_BACKLOG / 2) {
             stream.resume();
@@ -158,22 +156,9 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
             throw new MooringException(
                 Reason.UNAVAILABLE, "the snapshot's checksum is wrong", new DigestException());
           }
-          try (FileChannel out = Objects.requireNonNull(channel)) {
-            out.force(true);
-          }
-          Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-          syncDirectory();
+          Objects.requireNonNull(part).complete();
           result.complete(fileBytes);
         });
-  }
-
-  private void syncDirectory() throws IOException {
-    // Windows cannot open a directory.
-    if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      try (FileChannel directory = FileChannel.open(file.getParent())) {
-        directory.force(true);
-      }
-    }
   }
 
   private void perform(Step step) {
@@ -203,11 +188,8 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   private void discard() throws IOException {
     discarded = true;
     stream.cancel();
-    if (channel != null) {
-      channel.close();
-    }
-    if (temporary != null) {
-      Files.deleteIfExists(temporary);
+    if (part != null) {
+      part.discard();
     }
   }
 }

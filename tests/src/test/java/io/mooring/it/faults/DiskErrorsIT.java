@@ -1,6 +1,5 @@
 package io.mooring.it.faults;
 
-
 import io.mooring.api.testing.Covers;
 import io.mooring.it.cluster.SystemCallFaults.WriteFault;
 import org.junit.jupiter.api.Tag;

@@ -298,7 +298,9 @@ class ProductionPageIT {
         String unit = "mooring-backup.service";
         String environment = setting(unit, "EnvironmentFile").substring(1);
         String save = setting(unit, "ExecStart").replace("/usr/bin/", "");
-        shell(root, localized("set -a; . " + environment + "; " + save));
+        // The test must not depend on how full the disk of its machine is.
+        String defaults = setting(unit, "Environment") + " BACKUP_MIN_FREE=0";
+        shell(root, localized("set -a; " + defaults + "; . " + environment + "; " + save));
       } else if (!command.startsWith("chown ")) {
         shell(root, localized(command));
       }

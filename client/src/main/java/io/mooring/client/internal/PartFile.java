@@ -1,0 +1,126 @@
+package io.mooring.client.internal;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.regex.Pattern;
+
+/**
+ * The file {@code TARGET.NUMBER.part}, which gets the name of its target when it is complete and
+ * synced. So nobody finds half a backup, and two downloads may have the same target.
+ *
+ * <p>Its writer locks it. A part without a lock is that of a killed process, and the next download
+ * into the directory deletes it.
+ */
+final class PartFile {
+
+  /** On a file system without locks, a part counts as abandoned when it is this old. */
+  private static final Duration ABANDONED_AFTER = Duration.ofDays(1);
+
+  private final Path target;
+  private final Path path;
+  private final FileChannel channel;
+
+  private PartFile(Path target, Path path, FileChannel channel) {
+    this.target = target;
+    this.path = path;
+    this.channel = channel;
+  }
+
+  /** Deletes abandoned parts beside an absolute path, and creates a new one for it. */
+  static PartFile create(Path target) throws IOException {
+    deleteAbandoned(target);
+    while (true) {
+      Path path = Files.createTempFile(target.getParent(), target.getFileName() + ".", ".part");
+      // Until it is locked, another download may take it for abandoned.
+      try {
+        FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE);
+        if (tryLock(channel, true) && Files.exists(path)) {
+          return new PartFile(target, path, channel);
+        }
+        channel.close();
+      } catch (NoSuchFileException deleted) {
+        // The next attempt has another name.
+      }
+    }
+  }
+
+  /** Backups usually have the time in their names, so it looks for the parts of all, too. */
+  private static void deleteAbandoned(Path target) {
+    String own = Pattern.quote(String.valueOf(target.getFileName()));
+    Pattern parts = Pattern.compile("(" + own + "|.+\\.db)\\.\\d{5,20}\\.part");
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(target.getParent())) {
+      for (Path file : files) {
+        if (parts.matcher(String.valueOf(file.getFileName())).matches()
+            && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+          deleteIfAbandoned(file);
+        }
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      // A directory that cannot be listed may still take the backup.
+    }
+  }
+
+  private static void deleteIfAbandoned(Path part) {
+    try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+      Instant written = Files.getLastModifiedTime(part).toInstant();
+      if (tryLock(channel, written.plus(ABANDONED_AFTER).isBefore(Instant.now()))) {
+        Files.delete(part);
+      }
+    } catch (IOException e) {
+      // It is another user's, or it has been completed meanwhile.
+    }
+  }
+
+  /**
+   * Locks a file until its channel is closed.
+   *
+   * @param withoutLocks the result on a file system that has no locks
+   * @return false if another download has the lock
+   */
+  private static boolean tryLock(FileChannel channel, boolean withoutLocks) {
+    try {
+      return channel.tryLock() != null;
+    } catch (OverlappingFileLockException inThisProcess) {
+      return false;
+    } catch (IOException e) {
+      return withoutLocks;
+    }
+  }
+
+  void append(byte[] bytes) throws IOException {
+    for (ByteBuffer rest = ByteBuffer.wrap(bytes); rest.hasRemaining(); ) {
+      channel.write(rest);
+    }
+  }
+
+  /** Syncs the file, and renames it while it is still locked. */
+  void complete() throws IOException {
+    try (channel) {
+      channel.force(true);
+      Files.move(path, target, StandardCopyOption.ATOMIC_MOVE);
+    }
+    // Windows cannot open a directory.
+    if (target.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      try (FileChannel directory = FileChannel.open(target.getParent())) {
+        directory.force(true);
+      }
+    }
+  }
+
+  void discard() throws IOException {
+    channel.close();
+    Files.deleteIfExists(path);
+  }
+}
