@@ -1,7 +1,7 @@
 package io.mooring.base;
 
 /** Reports a violated invariant. No code may catch it and continue. */
-public final class CheckFailedException extends RuntimeException {
+public class CheckFailedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 

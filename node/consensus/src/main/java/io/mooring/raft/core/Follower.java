@@ -130,7 +130,7 @@ final class Follower implements Role {
     EntryId previous = append.previous();
     boolean held = log.holds(previous);
     if (held || previous.index() < log.committedIndex()) {
-      Check.that(
+      LostEntriesException.checkLeader(
           held || previous.index() < log.base().index(),
           "the leader contradicts what is committed (R7)",
           previous.index());
@@ -170,7 +170,7 @@ final class Follower implements Role {
     if (!raft.isInstalling()) {
       // The leader sends no more than this member has acknowledged to it in this term. If the log
       // holds less, an old copy of the disk was restored, and this member must stop.
-      Check.that(
+      LostEntriesException.checkOwnLog(
           heartbeat.commitIndex() <= log.lastIndex(),
           "log lost: this member has acknowledged more than its log holds (R27)",
           heartbeat.commitIndex(),

@@ -138,7 +138,8 @@ final class RaftLog {
   }
 
   private void truncateAfter(long index) {
-    Check.that(index >= committedIndex, "truncation of a committed entry (R9)", index);
+    LostEntriesException.checkLeader(
+        index >= committedIndex, "truncation of a committed entry (R9)", index);
     while (lastIndex() > index) {
       long size = window.dropLast().sizeBytes();
       uncommittedBytes -= size;
