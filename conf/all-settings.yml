@@ -71,8 +71,11 @@
 # learners that a cluster may have at once
 #max-learners: 1
 
-# start as a cluster of this member alone, with the data there is
+# as mooring recover, at a start; ignored if the previous start had it, too
 #force-new-cluster: false
+
+# former name of a member whose data directory has moved to a new name and address
+#moved-from:
 
 # DNS domain whose records _etcd-server-ssl._tcp and _etcd-server._tcp name the members
 #discovery-srv:

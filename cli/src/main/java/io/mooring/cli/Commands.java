@@ -4,6 +4,7 @@ import io.mooring.cli.admin.AlarmCommand;
 import io.mooring.cli.admin.CompactCommand;
 import io.mooring.cli.admin.InitCommand;
 import io.mooring.cli.admin.MemberCommand;
+import io.mooring.cli.admin.RecoverCommand;
 import io.mooring.cli.auth.AuthCommand;
 import io.mooring.cli.auth.RoleCommand;
 import io.mooring.cli.auth.UserCommand;
@@ -62,6 +63,7 @@ public final class Commands {
           InitCommand.class,
           MemberCommand.class,
           MemberCommand.MoveLeader.class,
+          RecoverCommand.class,
           AlarmCommand.class,
           CompactCommand.class,
           DemoCommand.class,

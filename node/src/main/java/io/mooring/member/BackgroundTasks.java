@@ -90,7 +90,11 @@ final class BackgroundTasks {
     CorruptionCheck corruption = new CorruptionCheck(loop, raft, memberId);
     RemovalWatch removal =
         new RemovalWatch(
-            loop, raft, memberId, core.config().timing().electionTimeoutNs(), core::removed);
+            loop,
+            raft,
+            memberId,
+            core.config().timing().electionTimeoutNs(),
+            core.exclusion()::removed);
     SpaceAlarms space =
         new SpaceAlarms(
             loop,

@@ -4,6 +4,8 @@ import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.eventloop.Loop;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.membership.CopyDecision.Location;
+import io.mooring.membership.ForceDecision.PreviousStart;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -43,6 +45,35 @@ final class DirectoryRecords {
     this.written = current;
   }
 
+  DirectoryFile file() {
+    return current;
+  }
+
+  /**
+   * Records a start that has passed its checks, before any other change. Blocks.
+   *
+   * @param forced whether this start has made the member a cluster of one, and so a voter
+   * @throws IOException only with force-new-cluster, which must not seem new to the next start
+   */
+  void started(Location location, boolean flagSet, boolean forced) throws IOException {
+    DirectoryFile before = forced ? current.joined() : current;
+    current = before.startedAt(location, PreviousStart.of(flagSet));
+    if (flagSet && !current.equals(written)) {
+      directory.store(current);
+      written = current;
+    }
+    files.execute(this::write);
+  }
+
+  /** See {@link DirectoryFile#refusedAsCopy}. */
+  void refusedAsCopy() {
+    files.execute(
+        () -> {
+          current = current.refused();
+          write();
+        });
+  }
+
   DirectoryIds ids() {
     return current.ids();
   }
@@ -50,7 +81,7 @@ final class DirectoryRecords {
   void store(DirectoryIds ids) {
     files.execute(
         () -> {
-          current = new DirectoryFile(ids, current.joining());
+          current = current.withIds(ids);
           write();
         });
   }
@@ -65,7 +96,7 @@ final class DirectoryRecords {
     Promise<Void> stored = caller.promise();
     files.execute(
         () -> {
-          current = new DirectoryFile(current.ids(), false);
+          current = current.joined();
           write();
           if (written.joining()) {
             stored.fail("its data directory cannot be written");

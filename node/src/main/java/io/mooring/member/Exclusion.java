@@ -1,8 +1,12 @@
 package io.mooring.member;
 
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.base.StartException;
+import io.mooring.machine.View;
+import io.mooring.member.bootstrap.CopyCheck;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.membership.CopyDecision.Location;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.InitialEntries;
 import java.util.List;
@@ -66,6 +70,9 @@ final class Exclusion implements DirectoryGuard.Listener {
 
   @Override
   public void otherHistory(List<Long> voterIds) {
+    if (mayBeRecovered()) {
+      return;
+    }
     String voters = voterIds.stream().map(core.names()::of).collect(Collectors.joining(", "));
     stop(
         ("the cluster of %s has another history than this member: one of the two was begun anew on"
@@ -74,8 +81,35 @@ final class Exclusion implements DirectoryGuard.Listener {
             .formatted(voters, core.config().dataDir()));
   }
 
-  /** Reports that the cluster has removed this member. */
+  /** See {@link io.mooring.peer.PeerEvents#refusedAsCopy}. */
+  void refusedAsCopy(long witnessId) {
+    if (mayBeRecovered()) {
+      return;
+    }
+    long memberId = core.info().memberId();
+    String finding =
+        "member %s is connected to another process with the id of this member, %x: "
+            .formatted(core.names().of(witnessId), memberId);
+    Member listed = core.apply().view().members().get(memberId);
+    Location now = CopyCheck.location(core.config());
+    if (listed == null
+        || now.sharesAddressWith(new Location(listed.getName(), listed.getPeerURLsList()))) {
+      stop(finding + "one of the two runs on a copy of the other's data; stop the copy for good");
+      return;
+    }
+    // A supervisor would start it again and again, until it finds the original down.
+    DirectoryRecords records = core.storage().directories();
+    records.refusedAsCopy();
+    records
+        .flush(core.loops().peer())
+        .onComplete(stored -> stop(finding + CopyCheck.remedy(now.name())));
+  }
+
+  /** Reports that the cluster has removed this member. Only the first call counts. */
   void removed() {
+    if (mayBeRecovered()) {
+      return;
+    }
     if (core.config().cluster().auto() && mayBeginAnew()) {
       refuseStart(dropped(core.info().memberId()));
     } else if (hasReceivedNothing()) {
@@ -107,6 +141,17 @@ final class Exclusion implements DirectoryGuard.Listener {
   static String dropped(long memberId) {
     return "the cluster has removed member %x before it took part; its next start joins anew"
         .formatted(memberId);
+  }
+
+  /**
+   * What the former cluster says of a recovered member does not count. That member calls it until
+   * it has replayed the forced entry, and is then the only voter, which no one can exclude. Others
+   * lose nothing by this, since they are refused again after their replay.
+   */
+  private boolean mayBeRecovered() {
+    View view = core.apply().view();
+    return view.appliedIndex() < core.storage().replayIndex()
+        || view.members().voters().equals(List.of(core.info().memberId()));
   }
 
   /** A newcomer that has never asked to vote holds only a copy of what the leader has. */

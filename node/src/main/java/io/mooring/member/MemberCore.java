@@ -187,7 +187,8 @@ public final class MemberCore {
                 names,
                 capacity,
                 new DirectoryGuard(info.memberId(), storage.directories().ids(), exclusion),
-                this::removed),
+                exclusion::removed,
+                exclusion::refusedAsCopy),
             linkLoop,
             loops.peer());
     SnapshotService transfers =
@@ -260,15 +261,6 @@ public final class MemberCore {
   /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
   public void abort() {
     raft.abort();
-  }
-
-  /** Reports that the cluster has removed this member. Any thread; only the first call counts. */
-  public void removed() {
-    // Until the forced entry is replayed, members of the former cluster are asked, and may say so.
-    boolean forcing = config.rules().forceNewCluster() && !raft.serving().isComplete();
-    if (!forcing) {
-      exclusion.removed();
-    }
   }
 
   /**

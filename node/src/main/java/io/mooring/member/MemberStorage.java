@@ -2,9 +2,6 @@ package io.mooring.member;
 
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceQuota;
-import io.mooring.api.etcdserverpb.Member;
-import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
@@ -22,11 +19,13 @@ import io.mooring.log.SegmentLog;
 import io.mooring.member.bootstrap.AutoBootstrap;
 import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.CopyCheck;
 import io.mooring.member.bootstrap.EtcdDirectory;
-import io.mooring.member.bootstrap.PeerUrls;
+import io.mooring.member.bootstrap.ForcedCluster;
 import io.mooring.member.bootstrap.RestoreCheck;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
@@ -61,6 +60,7 @@ public final class MemberStorage {
   private final Bootstrap bootstrap;
   private final DirectoryRecords directories;
   private final boolean blank;
+  private final long replayIndex;
 
   private MemberStorage(
       Host host,
@@ -82,6 +82,7 @@ public final class MemberStorage {
     this.log = log;
     this.directories = directories;
     this.blank = log.previous().index() == 0 && log.last().index() <= InitialEntries.FIRST_INDEX;
+    this.replayIndex = log.commitIndex();
   }
 
   /**
@@ -142,7 +143,15 @@ public final class MemberStorage {
       log = openLog(directory, logFiles, logConfig, engine, files);
       Recovery.check(log, engine.state());
       RestoreCheck.check(config, log, engine);
-      found(config, bootstrap, directory, log);
+      DirectoryRecords directories = new DirectoryRecords(directory, files);
+      boolean forced = false;
+      if (bootstrap.founding() != null) {
+        InitialEntries.first(log, bootstrap.founding());
+      } else if (owner != null) {
+        DirectoryFile file = directories.file();
+        forced = ForcedCluster.atStart(config, owner.memberId(), file.previousStart(), log, engine);
+        CopyCheck.check(config, owner.memberId(), file, log, engine);
+      }
       if (owner != null && engine.state().appliedIndex() == 0 && log.commitIndex() == 0) {
         bootstrap =
             config.cluster().auto()
@@ -154,9 +163,9 @@ public final class MemberStorage {
             "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
                 + " never use it for data that matters");
       }
-      DirectoryRecords directories = new DirectoryRecords(directory, files);
       directory.seal();
       directory.warnIfShared();
+      directories.started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
       return new MemberStorage(
           host, configured, directory, events, pins, engine, log, bootstrap, directories);
     } catch (IOException | LogException | EngineException e) {
@@ -186,28 +195,6 @@ public final class MemberStorage {
       closing.then("closing the engine", engine::close);
     }
     closing.then("releasing the data directory", directory::close);
-  }
-
-  /** Writes the first entry of a new cluster, if this start creates one. */
-  private static void found(
-      NodeConfig config, Bootstrap bootstrap, DataDirectory directory, SegmentLog log) {
-    if (bootstrap.founding() != null) {
-      InitialEntries.first(log, bootstrap.founding());
-    } else if (config.rules().forceNewCluster()) {
-      Identity identity = directory.format().identity();
-      LOG.warn(
-          "forcing a new cluster of member {} alone; remove --force-new-cluster now, or each start"
-              + " removes all members added since",
-          Long.toHexString(identity.memberId()));
-      Member alone =
-          Member.newBuilder()
-              .setID(identity.memberId())
-              .addAllPeerURLs(PeerUrls.texts(config.urls().advertisePeer()))
-              .build();
-      FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
-      InitialEntries.force(
-          log, identity.memberId(), Command.newBuilder().setFoundCluster(forced).build());
-    }
   }
 
   private static LogConfig logConfig(DataDirectory directory) {
@@ -248,6 +235,11 @@ public final class MemberStorage {
   /** Whether the directory held no data at the start: no entry of a leader, and no backup. */
   boolean wasBlank() {
     return blank;
+  }
+
+  /** The last entry that the log had as committed at the start. */
+  long replayIndex() {
+    return replayIndex;
   }
 
   PinRegistry pins() {

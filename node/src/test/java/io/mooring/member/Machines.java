@@ -15,7 +15,14 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
 import io.mooring.member.bootstrap.ClusterInit;
+import io.mooring.member.bootstrap.StoppedMember;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.MemberFolder;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
@@ -173,6 +180,10 @@ final class Machines implements AutoCloseable {
       return member.isLeader();
     }
 
+    boolean hasEnded() {
+      return end.isDone();
+    }
+
     /** Waits until the member has ended by itself, and returns why. */
     String awaitEnd() {
       until(end::isDone);
@@ -195,6 +206,23 @@ final class Machines implements AutoCloseable {
         return Files.move(dataDir, old);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
+      }
+    }
+
+    /** Does what {@code mooring recover} does when it is confirmed. */
+    void recover() {
+      Settings settings = Settings.resolve(Map.of("data-dir", dataDir.toString()), Map.of());
+      try (StoppedMember stopped =
+          StoppedMember.open(NodeConfig.read(settings, Engines.find().names()))) {
+        stopped.recover();
+      }
+    }
+
+    /** Leaves in the data directory only those records that earlier releases write. */
+    void forgetStarts() throws IOException {
+      FormatFile format = Objects.requireNonNull(MemberFolder.format(dataDir));
+      try (DataDirectory opened = DataDirectory.open(dataDir, format)) {
+        opened.store(new DirectoryFile(opened.directories().ids(), false));
       }
     }
 

@@ -37,8 +37,15 @@ final class OutgoingStream implements FrameChannel.Listener {
 
     private static final long serialVersionUID = 1;
 
-    RefusedException(String text) {
-      super("refused: " + text, null, false, false);
+    private final PeerWelcome.Refusal refusal;
+
+    RefusedException(PeerWelcome welcome) {
+      super("refused: " + welcome.getText(), null, false, false);
+      this.refusal = welcome.getRefusal();
+    }
+
+    PeerWelcome.Refusal refusal() {
+      return refusal;
     }
   }
 
@@ -178,7 +185,7 @@ final class OutgoingStream implements FrameChannel.Listener {
         .warn(
             "member %s %s refuses this member: %s"
                 .formatted(network.name(memberId), route, welcome.getText()));
-    closed(new RefusedException(welcome.getText()));
+    closed(new RefusedException(welcome));
     if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
       network.events().removed();
     } else if (welcome.getRefusal() == PeerWelcome.Refusal.OTHER_DIRECTORY) {

@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.ConnectFailure;
@@ -63,6 +64,11 @@ final class PeerDialer {
 
   /** Attempts in a row at the URLs of the table that the machine of the member has refused. */
   private int refusedAttempts;
+
+  /** For how long the member has preferred another process with this one's id; -1 if it has not. */
+  private long duplicateForNs = -1;
+
+  private long lastDuplicateNs;
 
   PeerDialer(
       PeerNetwork network, long memberId, List<URI> urls, PeerClient client, Listener listener) {
@@ -226,6 +232,7 @@ final class PeerDialer {
     }
     state = State.RESTING;
     lastAddress = target.address;
+    duplicateForNs = -1;
     warnings.forget();
     listener.connected(stream, target);
   }
@@ -234,6 +241,10 @@ final class PeerDialer {
     listener.failed();
     String reason = ConnectFailure.reason(cause);
     LOG.debug("cannot connect to member {} at {}: {}", network.name(memberId), url, reason);
+    if (cause instanceof OutgoingStream.RefusedException refused
+        && refused.refusal() == Refusal.TWICE) {
+      refusedAsDuplicate();
+    }
     if (!urls.contains(url)) {
       return; // often a stale setting, which matters only at the first start of a member
     }
@@ -245,6 +256,21 @@ final class PeerDialer {
     boolean lasts = loop.nowNs() - startedNs >= config.linkTimeoutNs();
     if (lasts && !(cause instanceof OutgoingStream.RefusedException)) {
       warn(url, reason);
+    }
+  }
+
+  /**
+   * A member that restarts is refused, too, until the stream of its last process has been silent
+   * for a link timeout. Only a refusal that lasts far longer shows that two processes run. A long
+   * gap between two refusals counts little, since either end may have been paused.
+   */
+  private void refusedAsDuplicate() {
+    long nowNs = loop.nowNs();
+    long gapNs = Math.min(nowNs - lastDuplicateNs, config.linkTimeoutNs());
+    duplicateForNs = duplicateForNs < 0 ? 0 : duplicateForNs + gapNs;
+    lastDuplicateNs = nowNs;
+    if (duplicateForNs >= config.streamTimeoutNs()) {
+      network.events().refusedAsCopy(memberId);
     }
   }
 

@@ -29,6 +29,12 @@ public interface PeerEvents {
   /** Reports that, according to another member, this one was removed from the cluster. */
   void removed();
 
+  /**
+   * Reports that another member keeps refusing this process, because a second one sends under the
+   * same id. Repeated for as long as that lasts.
+   */
+  void refusedAsCopy(long witnessId);
+
   /** Returns the voters according to this member. */
   List<Long> voters();
 

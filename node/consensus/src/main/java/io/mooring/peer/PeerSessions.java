@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>When the stream of the current process has ended or is silent, the new one is accepted at
- * once: after a power cut, a restarted member does not wait until its old stream times out.
- * Confined to the raft loop, except where a method says otherwise.
+ * once: after a power cut, a restarted member does not wait until its old stream times out. A
+ * process that stays refused {@linkplain PeerEvents#refusedAsCopy exits}. Confined to the raft
+ * loop, except where a method says otherwise.
  */
 final class PeerSessions {
 

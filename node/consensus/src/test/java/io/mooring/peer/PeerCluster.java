@@ -192,6 +192,11 @@ public final class PeerCluster implements AutoCloseable {
     public void removed() {
       removed.set(true);
     }
+
+    @Override
+    public void refusedAsCopy(long witnessId) {
+      excludedBy.add(witnessId);
+    }
   }
 
   /** Answers a request for the rest of a lease with the lease's id. */

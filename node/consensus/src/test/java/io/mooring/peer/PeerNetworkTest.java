@@ -431,6 +431,8 @@ class PeerNetworkTest {
         .until(() -> copy.network.connectedForNs(2) < 0 && one.network.connectedForNs(2) >= 0);
     one.send(new Message.TimeoutNow(1, 2, 3));
     await().until(() -> two.received.contains(new Message.TimeoutNow(1, 2, 3)));
+    await().until(() -> copy.excludedBy.contains(2L));
+    assertThat(one.excludedBy).isEmpty();
   }
 
   @Test

@@ -163,7 +163,12 @@ public final class FlagCatalogue {
         "force-new-cluster",
         Kind.SWITCH,
         "false",
-        "start as a cluster of this member alone, with the data there is");
+        "as mooring recover, at a start; ignored if the previous start had it, too");
+    honoured(
+        "moved-from",
+        Kind.TEXT,
+        "",
+        "former name of a member whose data directory has moved to a new name and address");
     noted("raft-read-timeout", Kind.DURATION, "5s", "links have timeouts of their own");
     noted("raft-write-timeout", Kind.DURATION, "5s", "links have timeouts of their own");
     noted("v2-deprecation", Kind.TEXT, "write-only", "there is no v2 store");

@@ -264,16 +264,22 @@ public record NodeConfig(
    * Rules for elections and for changes of members.
    *
    * @param forceNewCluster make this member the only one of its cluster, keeping its data
+   * @param movedFrom name of the member whose data directory has moved here; empty for none
    * @param strictReconfigCheck refuse changes of members that may cost the quorum
    * @param preVote let a member ask whether it can win before it starts an election
    * @param maxLearners learners that the cluster may have at once
    */
   public record Rules(
-      boolean forceNewCluster, boolean strictReconfigCheck, boolean preVote, int maxLearners) {
+      boolean forceNewCluster,
+      String movedFrom,
+      boolean strictReconfigCheck,
+      boolean preVote,
+      int maxLearners) {
 
     private static Rules read(Settings settings) {
       return new Rules(
           settings.get("force-new-cluster").isTrue(),
+          settings.get("moved-from").value(),
           settings.get("strict-reconfig-check").isTrue(),
           settings.get("pre-vote").isTrue(),
           (int) Math.max(0, Math.min(Integer.MAX_VALUE, settings.get("max-learners").number())));

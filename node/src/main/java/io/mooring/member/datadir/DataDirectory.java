@@ -239,15 +239,16 @@ public final class DataDirectory implements AutoCloseable {
     if (stored != null && stored.ids().getOwn() != 0) {
       return stored;
     }
-    DirectoryIds known = stored == null ? DirectoryIds.getDefaultInstance() : stored.ids();
+    DirectoryFile known =
+        stored == null ? new DirectoryFile(DirectoryIds.getDefaultInstance(), false) : stored;
     long own = DirectoryFile.random().ids().getOwn();
-    DirectoryFile created = new DirectoryFile(known.toBuilder().setOwn(own).build(), false);
+    DirectoryFile created = known.withIds(known.ids().toBuilder().setOwn(own).build());
     try {
       store(created);
       return created;
     } catch (IOException e) {
       LOG.warn("data-dir: {}: has no id until the next start: {}", root, reason(e));
-      return new DirectoryFile(known, false);
+      return known;
     }
   }
 

@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,7 @@ public final class ClusterNetwork
    *     some
    * @param applied the newest view of the apply thread
    * @param removed called when another member says that this one was removed from the cluster
+   * @param refusedAsCopy see {@link PeerEvents#refusedAsCopy}
    */
   public record Self(
       NodeConfig config,
@@ -80,7 +82,8 @@ public final class ClusterNetwork
       MemberNames names,
       ClusterCapacity capacity,
       DirectoryGuard directories,
-      Runnable removed) {}
+      Runnable removed,
+      LongConsumer refusedAsCopy) {}
 
   private final Self self;
   private final VertxLoop peerLoop;
@@ -251,6 +254,11 @@ public final class ClusterNetwork
   @Override
   public void removed() {
     self.removed().run();
+  }
+
+  @Override
+  public void refusedAsCopy(long witnessId) {
+    self.refusedAsCopy().accept(witnessId);
   }
 
   @Override

@@ -65,6 +65,7 @@ public final class RemovalWatch {
 
   private void check() {
     MemberTable members = consensus.view().members();
+    removalSeen &= members.wasRemoved(memberId); // a replay may pass a removal and a recovery
     if (removalSeen && loop.nowNs() - reportNs >= 0) {
       timer.stop();
       removed.run();

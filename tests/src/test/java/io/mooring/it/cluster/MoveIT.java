@@ -94,8 +94,8 @@ class MoveIT {
   /**
    * The copy has the id of the original, but its address belongs to no member. The other members
    * therefore refuse it, and the message names the conflict. The copy receives no vote requests, so
-   * it grants no votes, and it never serves clients. The original, which is in the member table,
-   * continues normally.
+   * it grants no votes, never serves clients, and exits. The original, which is in the member
+   * table, continues normally.
    */
   @Test
   @Covers("F29")
@@ -119,15 +119,15 @@ class MoveIT {
         Awaitility.await()
             .atMost(LIMIT)
             .until(() -> copy.output().contains("is here already, from another process"));
-        // This lasts several election timeouts, in which the copy asks for votes and gets none.
+        // Until it exits, several election timeouts later, the copy asks for votes and gets none.
         Awaitility.await()
-            .during(Duration.ofSeconds(4))
-            .atMost(LIMIT)
-            .until(() -> copy.status() == null && term(cluster, leader) == term);
+            .atMost(LIMIT.multipliedBy(3))
+            .failFast(() -> assertThat(copy.status()).isNull())
+            .until(() -> copy.output().contains("is connected to another process with the id"));
+        assertThat(term(cluster, leader)).isEqualTo(term);
         assertThat(cluster.awaitLeader()).isEqualTo(leader);
         assertThat(ctl.run("put", "a", "2").lines()).containsExactly("OK");
-        // Without the leader, the other two members elect one of themselves, although the copy
-        // still asks for votes.
+        // Without the leader, the other two members elect one of themselves.
         cluster.kill9(leader);
         int next = cluster.awaitLeaderAmong(others(leader));
         Etcdctl rest = new Etcdctl(List.of(cluster.clientPorts().get(next)));

@@ -1,0 +1,115 @@
+package io.mooring.cli.admin;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.base.StartException;
+import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Hints;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.process.Program;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.member.bootstrap.StoppedMember;
+import io.mooring.member.bootstrap.StoppedMember.Survivor;
+import java.io.PrintStream;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/**
+ * The command {@code mooring recover}. Its confirmation names the member, so that one command line
+ * that is run on every machine cannot make a cluster of each.
+ */
+@CommandLine.Command(
+    name = "recover",
+    description = {
+      "Makes a stopped member a cluster of one, after the loss of a majority.",
+      "",
+      "Without --confirm it only shows how far the member's data reaches. Stop all survivors, and"
+          + " confirm on one alone: that with the highest term, and among those the highest index."
+          + " MOORING_ variables count, as at a start."
+    })
+public final class RecoverCommand implements Command {
+
+  @Option(names = "--config-file", paramLabel = "FILE", description = "the member's settings")
+  private @Nullable String configFile;
+
+  @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "the member's data")
+  private @Nullable String dataDir;
+
+  @Option(
+      names = "--confirm",
+      paramLabel = "MEMBER",
+      description = "name or id of this member: removes all others")
+  private @Nullable String confirmed;
+
+  @Override
+  public int run(Invocation invocation) {
+    PrintStream out = invocation.out();
+    invocation.host().silenceLog();
+    try (StoppedMember member = StoppedMember.open(settings(invocation.environment()))) {
+      Survivor survivor = member.survivor();
+      String id = Long.toHexString(survivor.identity().memberId());
+      String name = survivor.name().isEmpty() ? id : survivor.name();
+      print(survivor, out);
+      if (confirmed == null) {
+        out.printf(
+            "Nothing is changed. To make this member a cluster of one, add --confirm %s%n",
+            Hints.quote(name));
+        return 0;
+      }
+      if (!confirmed.equals(name) && !confirmed.equals(id)) {
+        throw new StartException(
+            "recover: %s holds member %s, not %s; nothing is changed"
+                .formatted(survivor.directory(), SafeText.of(name), SafeText.of(confirmed)));
+      }
+      member.recover();
+      out.printf(
+          "Member %s is a cluster of one now. Start it, and the others with empty data"
+              + " directories.%n",
+          SafeText.of(name));
+    }
+    return 0;
+  }
+
+  private NodeConfig settings(Map<String, String> environment) {
+    Map<String, String> flags = new HashMap<>();
+    if (configFile != null) {
+      flags.put("config-file", configFile);
+    }
+    if (dataDir != null) {
+      flags.put("data-dir", dataDir);
+    }
+    return NodeConfig.read(Settings.resolve(flags, environment), Program.engineNames());
+  }
+
+  private static void print(Survivor survivor, PrintStream out) {
+    String others =
+        survivor.others().stream().map(RecoverCommand::describe).collect(Collectors.joining(", "));
+    out.printf(
+        """
+        member         %s
+        cluster        %x
+        log            term %d, index %d
+        revision       %d
+        other members  %s
+        """,
+        describe(survivor.name(), survivor.identity().memberId()),
+        survivor.identity().clusterId(),
+        survivor.last().term(),
+        survivor.last().index(),
+        survivor.revision(),
+        others.isEmpty() ? "none" : others);
+  }
+
+  private static String describe(Member member) {
+    return describe(member.getName(), member.getID());
+  }
+
+  private static String describe(String name, long id) {
+    return name.isEmpty() ? Long.toHexString(id) : "%s (%x)".formatted(SafeText.of(name), id);
+  }
+}

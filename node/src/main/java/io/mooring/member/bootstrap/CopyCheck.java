@@ -1,0 +1,79 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.config.NodeConfig;
+import io.mooring.log.SegmentLog;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.membership.CopyDecision;
+import io.mooring.membership.CopyDecision.Location;
+import io.mooring.raft.LogPreview;
+import org.jspecify.annotations.Nullable;
+
+/** Refuses the start of a copied data directory, by the {@link CopyDecision}. */
+public final class CopyCheck {
+
+  private CopyCheck() {}
+
+  /** Returns the name and the addresses of a start. */
+  public static Location location(NodeConfig config) {
+    return new Location(config.name(), PeerUrls.texts(config.urls().advertisePeer()));
+  }
+
+  /**
+   * Checks a start that is not the first one, before it connects to other members. Blocks.
+   *
+   * @throws io.mooring.base.StartException says how to go on
+   */
+  public static void check(
+      NodeConfig config, long memberId, DirectoryFile file, SegmentLog log, MvccEngine engine) {
+    Location now = location(config);
+    String movedFrom = config.rules().movedFrom();
+    // The engine's table may be out of date, but spares most starts the preview of the log.
+    Location previous = file.location() != null ? file.location() : stored(engine, memberId);
+    if (previous != null && !CopyDecision.isCopy(previous, file.refusedAsCopy(), now, movedFrom)) {
+      return;
+    }
+    LogPreview state = LogPreview.of(log, engine, log.commitIndex());
+    previous = file.location() != null ? file.location() : listed(state.members(), memberId);
+    if (previous == null
+        || state.isAlone(memberId)
+        || !CopyDecision.isCopy(previous, file.refusedAsCopy(), now, movedFrom)) {
+      return;
+    }
+    String finding =
+        file.refusedAsCopy()
+            ? "another member has refused it as a copy of member " + previous.name()
+            : "belongs to member %s, but starts as %s".formatted(describe(previous), describe(now));
+    throw DataDirectory.refuse(config.dataDir(), finding + "; " + remedy(previous.name()));
+  }
+
+  /** Returns what an operator can do about a directory that is taken for a copy of a member's. */
+  public static String remedy(String name) {
+    return ("a copy must not vote in place of its original. To add this machine as a new member,"
+            + " empty its data directory. If the member has moved here, and its old directory never"
+            + " starts again, start it once with --moved-from %s")
+        .formatted(name);
+  }
+
+  private static @Nullable Location stored(MvccEngine engine, long memberId) {
+    try (Snapshot snapshot = engine.snapshot()) {
+      return listed(MemberTable.restore(snapshot), memberId);
+    }
+  }
+
+  /** Stands in for the record that a directory of an earlier release lacks. */
+  private static @Nullable Location listed(MemberTable members, long memberId) {
+    Member member = members.get(memberId);
+    return member == null || member.getName().isEmpty()
+        ? null
+        : new Location(member.getName(), member.getPeerURLsList());
+  }
+
+  private static String describe(Location location) {
+    return location.name() + " at " + String.join(",", location.peerUrls());
+  }
+}

@@ -1,0 +1,98 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.config.NodeConfig;
+import io.mooring.log.LogReader;
+import io.mooring.log.SegmentLog;
+import io.mooring.machine.CommandCodec;
+import io.mooring.membership.ForceDecision;
+import io.mooring.membership.ForceDecision.PreviousStart;
+import io.mooring.raft.CommandEntry;
+import io.mooring.raft.InitialEntries;
+import io.mooring.raft.LogPreview;
+import io.mooring.raft.core.Entry;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a member that does not run yet a cluster of one: for {@code mooring recover}, and for
+ * {@code force-new-cluster} as far as the {@link ForceDecision} allows. All methods block.
+ */
+public final class ForcedCluster {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ForcedCluster.class);
+
+  private static final long PIECE_BYTES = 8L << 20;
+
+  private ForcedCluster() {}
+
+  /**
+   * Handles the flag at a start. The caller stores afterwards that the flag was set. A crash in
+   * between repeats the entry, which is harmless, since no member can have joined.
+   *
+   * @param stored what the data directory has recorded
+   * @return whether the flag has acted
+   */
+  public static boolean atStart(
+      NodeConfig config, long memberId, PreviousStart stored, SegmentLog log, MvccEngine engine) {
+    if (!config.rules().forceNewCluster()) {
+      return false;
+    }
+    PreviousStart previous = stored == PreviousStart.UNKNOWN ? trace(log, memberId) : stored;
+    if (ForceDecision.acts(true, previous)) {
+      LOG.warn(
+          "forcing a new cluster of member {} alone; force-new-cluster acts once, so remove it from"
+              + " the settings",
+          Long.toHexString(memberId));
+      append(log, memberId, PeerUrls.texts(config.urls().advertisePeer()));
+      return true;
+    }
+    // Scripts set the flag after the restore of a single member, where it has nothing to do.
+    if (stored != PreviousStart.UNKNOWN
+        || !LogPreview.of(log, engine, log.last().index()).isAlone(memberId)) {
+      LOG.warn(
+          "force-new-cluster is ignored, since it may be left from an earlier recovery; remove it"
+              + " from the settings. To make this member a cluster of one, stop it and run: mooring"
+              + " recover --data-dir {}",
+          config.dataDir().toAbsolutePath().normalize());
+    }
+    return false;
+  }
+
+  /**
+   * Writes the entry that removes all other members.
+   *
+   * @param peerUrls count only if the cluster has removed this member
+   */
+  public static void append(SegmentLog log, long memberId, List<String> peerUrls) {
+    Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
+    FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
+    InitialEntries.force(log, memberId, Command.newBuilder().setFoundCluster(forced).build());
+  }
+
+  /**
+   * Reads from the log what an earlier release has not recorded. There each start with the flag
+   * wrote a forced entry, and then published the member, as every start does. So a log without
+   * forced entries is proof if it is whole, or reaches back to a start.
+   */
+  private static PreviousStart trace(SegmentLog log, long memberId) {
+    boolean reachesStart = log.previous().index() == 0;
+    try (LogReader reader = log.reader(log.previous().index() + 1)) {
+      for (List<Entry> piece; !(piece = reader.next(PIECE_BYTES)).isEmpty(); ) {
+        for (Entry entry : piece) {
+          byte[] data = CommandEntry.command(entry);
+          Command command = data == null ? Command.getDefaultInstance() : CommandCodec.decode(data);
+          if (command.getFoundCluster().getForce()) {
+            return PreviousStart.UNKNOWN;
+          }
+          reachesStart |= command.getPublishMember().getId() == memberId;
+        }
+      }
+    }
+    return reachesStart ? PreviousStart.WITHOUT_FLAG : PreviousStart.UNKNOWN;
+  }
+}

@@ -1,0 +1,201 @@
+package io.mooring.member.bootstrap;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.Resources;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.ThreadLoop;
+import io.mooring.log.FileStore;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.RealFileStore;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.membership.CopyDecision.Location;
+import io.mooring.raft.LogPreview;
+import io.mooring.raft.Recovery;
+import io.mooring.raft.core.EntryId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data directory of a member that does not run, for {@code mooring recover}. It is opened with
+ * the engine and the log directory that it has, whatever the settings say, and stays locked until
+ * {@link #close}. One thread; all methods block.
+ */
+public final class StoppedMember implements AutoCloseable {
+
+  private final NodeConfig config;
+  private final DataDirectory directory;
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final ThreadLoop files =
+      new ThreadLoop("log-files", (where, cause) -> failure.set(cause));
+  private final SegmentLog log;
+  private final Survivor survivor;
+
+  /**
+   * What a member would begin a new cluster with. Of several members of one cluster, that with the
+   * highest term, and then the highest index, has every write that any of them knows as committed.
+   *
+   * @param name empty if the member has never recorded one
+   * @param last the last entry of its log
+   * @param revision of the store after that entry
+   * @param others the members that a recovery removes
+   */
+  public record Survivor(
+      Path directory,
+      Identity identity,
+      String name,
+      EntryId last,
+      long revision,
+      List<Member> others) {}
+
+  private StoppedMember(NodeConfig config, ConfiguredEngine configured, DataDirectory directory)
+      throws IOException {
+    this.config = config;
+    this.directory = directory;
+    Identity identity = directory.format().identity();
+    LogConfig logConfig =
+        LogConfig.of(identity.clusterId(), identity.memberId(), new SecureRandom()::nextLong);
+    FileStore logFiles = new RealFileStore(directory.log());
+    SegmentLog opened = null;
+    try {
+      SegmentLog.checkOwner(logFiles, logConfig);
+      directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
+      try (MvccEngine engine = openEngine(configured)) {
+        opened = SegmentLog.open(logFiles, logConfig, files, engine.state().appliedIndex());
+        Recovery.check(opened, engine.state());
+        survivor = describe(opened.last(), LogPreview.of(opened, engine, opened.last().index()));
+      }
+      checkNoFailure();
+    } catch (IOException | RuntimeException e) {
+      if (opened != null) {
+        opened.close(false);
+      }
+      files.close();
+      throw e;
+    }
+    log = opened;
+  }
+
+  /**
+   * Locks and reads the data directory of some settings.
+   *
+   * @throws StartException if it is in use, damaged, or has no data
+   */
+  public static StoppedMember open(NodeConfig config) {
+    Path root = config.dataDir().toAbsolutePath().normalize();
+    FormatFile stored = MemberFolder.format(root);
+    if (stored == null) {
+      throw DataDirectory.refuse(root, "holds no member: there is nothing to recover");
+    }
+    checkUser(root);
+    ConfiguredEngine engine = Engines.find().configure(stored.engine(), config);
+    DataDirectory directory = DataDirectory.open(root, engine.format(stored.identity()));
+    try {
+      return new StoppedMember(config, engine, directory);
+    } catch (IOException | LogException | EngineException e) {
+      directory.close();
+      throw DataDirectory.refuse(root, String.valueOf(e.getMessage()));
+    } catch (RuntimeException e) {
+      directory.close();
+      throw e;
+    }
+  }
+
+  /** The member as it was found. */
+  public Survivor survivor() {
+    return survivor;
+  }
+
+  /**
+   * Makes the member a cluster of one, durably.
+   *
+   * @throws StartException if the directory cannot be written
+   */
+  public void recover() {
+    try {
+      DirectoryFile file = directory.directories();
+      if (file.joining()) { // first, since a member that is joining may discard its data
+        directory.store(file.joined());
+      }
+      Location location = file.location() != null ? file.location() : CopyCheck.location(config);
+      ForcedCluster.append(log, survivor.identity.memberId(), location.peerUrls());
+      checkNoFailure();
+    } catch (IOException | LogException e) {
+      throw DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public void close() {
+    try (directory;
+        files) {
+      log.close(false);
+    }
+  }
+
+  /** Files that root creates here would keep the member from starting. */
+  private static void checkUser(Path root) {
+    Path member = root.resolve(MemberFolder.NAME);
+    Path self = Path.of("/proc/self");
+    try {
+      if (Files.exists(self)
+          && Files.getAttribute(self, "unix:uid").equals(0)
+          && !Files.getAttribute(member, "unix:uid").equals(0)) {
+        throw DataDirectory.refuse(
+            root, "run the command as its owner %s, not as root".formatted(Files.getOwner(member)));
+      }
+    } catch (IOException e) {
+      throw DataDirectory.refuse(root, e);
+    }
+  }
+
+  private MvccEngine openEngine(ConfiguredEngine configured) throws IOException {
+    return configured.open(
+        EngineConfig.of(
+            directory.engines().live(),
+            failure::set,
+            new PinRegistry(),
+            directory.engines().liveBytes(),
+            Resources.PROCESS.heapBytes()));
+  }
+
+  private Survivor describe(EntryId last, LogPreview state) throws IOException {
+    if (last.index() == 0) {
+      throw DataDirectory.refuse(
+          directory.root(),
+          "this member has joined a cluster, but has received none of its data: use the data"
+              + " directory of another member, or a backup");
+    }
+    Identity identity = directory.format().identity();
+    Location recorded = directory.directories().location();
+    Member listed = state.members().get(identity.memberId());
+    String name = recorded != null ? recorded.name() : listed != null ? listed.getName() : "";
+    List<Member> others =
+        state.members().list().stream().filter(it -> it.getID() != identity.memberId()).toList();
+    return new Survivor(directory.root(), identity, name, last, state.revision(), others);
+  }
+
+  private void checkNoFailure() throws IOException {
+    Throwable failed = failure.get();
+    if (failed != null) {
+      throw new IOException(failed.getMessage(), failed);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.mooring.raft;
+
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.WriteBatch;
+import io.mooring.log.LogReader;
+import io.mooring.log.SegmentLog;
+import io.mooring.machine.CommandCodec;
+import io.mooring.machine.Effects;
+import io.mooring.machine.Machine;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.machine.mvcc.InlineReadBudget;
+import io.mooring.machine.mvcc.RangeTombstoneEngine;
+import io.mooring.raft.core.Entry;
+import java.util.List;
+
+/**
+ * The state that a member which does not run would reach by replaying its log. After a crash the
+ * engine alone may lag far behind it. The missing entries are applied on the heap, so neither log
+ * nor engine changes.
+ */
+public record LogPreview(long revision, MemberTable members) {
+
+  private static final long PIECE_BYTES = 8L << 20;
+
+  /**
+   * Computes the state after an entry. Blocks.
+   *
+   * @param log checked against the engine by {@link Recovery#check}
+   * @param lastIndex of that entry; a lower one than the engine has gives the engine's state
+   */
+  public static LogPreview of(SegmentLog log, MvccEngine engine, long lastIndex) {
+    MvccEngine overlay = new RangeTombstoneEngine(engine);
+    Machine machine = Machine.restore(engine).preview(overlay);
+    try (LogReader reader = log.reader(machine.appliedIndex() + 1)) {
+      List<Entry> piece;
+      while (machine.appliedIndex() < lastIndex && !(piece = reader.next(PIECE_BYTES)).isEmpty()) {
+        WriteBatch batch = overlay.begin();
+        try {
+          piece.stream()
+              .filter(entry -> entry.index() <= lastIndex)
+              .forEach(entry -> apply(machine, batch, entry));
+          machine.commit(batch);
+        } finally {
+          batch.discard();
+        }
+      }
+    }
+    return new LogPreview(machine.revision(), machine.view(overlay).members());
+  }
+
+  /** Returns whether a member is the only one of its cluster. */
+  public boolean isAlone(long memberId) {
+    return members.voters().equals(List.of(memberId)) && members.learners().isEmpty();
+  }
+
+  private static void apply(Machine machine, WriteBatch batch, Entry entry) {
+    byte[] data = CommandEntry.command(entry);
+    if (data == null) {
+      machine.skip(entry.index(), entry.term());
+    } else {
+      machine.apply(
+          batch,
+          entry.index(),
+          entry.term(),
+          CommandCodec.decode(data),
+          Effects.NONE,
+          InlineReadBudget.unwanted());
+    }
+  }
+}
