@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
@@ -46,7 +47,7 @@ final class RestoreCommand implements Command {
   @Option(
       names = "--config-file",
       paramLabel = "FILE",
-      description = "the member's settings; with it, MOORING_ variables count too, as at a start")
+      description = "the member's settings; MOORING_ variables count too, as at a start")
   private @Nullable String configFile;
 
   @Option(
@@ -129,7 +130,17 @@ final class RestoreCommand implements Command {
     noteOptionsOfOtherEngines(config, invocation);
     long startedNs = System.nanoTime();
     byte[] digest = digest(file, !skipHashCheck);
-    Restored restored = new BackupRestore(config, revisions, progress(err)).run(file, digest);
+    BackupRestore restore = new BackupRestore(config, revisions, progress(err));
+    if (restore.joinsLater()) {
+      out.printf(
+          """
+          nothing to restore: %s is not in initial-cluster, so it joins the restored cluster at its start
+          restore on %s; if they are gone, list the present members in initial-cluster on all machines
+          """,
+          config.name(), String.join(", ", new TreeSet<>(config.cluster().members().keySet())));
+      return 0;
+    }
+    Restored restored = restore.run(file, digest);
     out.printf(
         """
         restored %s: %d keys at revision %d in %.1f s
@@ -204,7 +215,9 @@ final class RestoreCommand implements Command {
     set.accept("initial-cluster", cluster);
     set.accept("initial-cluster-token", token);
     set.accept("initial-advertise-peer-urls", peerUrls);
-    Settings settings = Settings.resolve(flags, configFile == null ? Map.of() : environment);
+    // etcdutl ignores ETCD_ variables, and scripts rely on that on machines that set them.
+    boolean asAtStart = configFile != null || Settings.hasOwnVariable(environment);
+    Settings settings = Settings.resolve(flags, asAtStart ? environment : Map.of());
     NodeConfig config = NodeConfig.read(settings, Program.engineNames());
     if (config.cluster().srv() != null || config.cluster().discovery() != null) {
       throw UsageException.invalid(

@@ -147,6 +147,49 @@ class BackupRestoreTest {
   }
 
   @Test
+  void theVariablesOfAPodCountAndThoseOfEtcdAloneDoNot() throws IOException {
+    Path data = directory.resolve("data");
+    Path image = Files.writeString(directory.resolve("image.yml"), "data-dir: " + data);
+    Terminal pod =
+        new Terminal()
+            .environment(
+                Map.of(
+                    "ETCD_CONFIG_FILE", image.toString(),
+                    "MOORING_NAME", "b",
+                    "MOORING_INITIAL_ADVERTISE_PEER_URLS", "http://127.0.0.1:2",
+                    "MOORING_INITIAL_CLUSTER", "a=http://127.0.0.1:1,b=http://127.0.0.1:2"));
+    assertThat(pod.output("snapshot restore " + backup)).contains(data + " --name b");
+    assertThat(pod.err()).doesNotContain("cluster of one");
+
+    Terminal script = new Terminal().environment(Map.of("ETCD_NAME", "b"));
+    assertThat(script.output("snapshot restore " + backup, "--data-dir=" + data + "2"))
+        .contains("--name default");
+  }
+
+  @Test
+  void aMemberThatJoinedLaterRestoresNothingButMustBeEmpty() throws IOException {
+    Path data = directory.resolve("data");
+    Path file =
+        Files.writeString(
+            directory.resolve("mooring.yml"),
+            """
+            name: d
+            data-dir: %s
+            initial-advertise-peer-urls: http://127.0.0.1:4
+            initial-cluster: a=http://127.0.0.1:1,b=http://127.0.0.1:2,c=http://127.0.0.1:3
+            initial-cluster-state: auto
+            """
+                .formatted(data));
+    assertThat(new Terminal().output("snapshot restore " + backup, "--config-file=" + file))
+        .contains("joins the restored cluster", "restore on a, b, c");
+    assertThat(data).doesNotExist();
+
+    restore("memory", "--data-dir=" + data);
+    assertThatThrownBy(() -> restore("memory", "--config-file=" + file))
+        .hasMessageContaining("not empty");
+  }
+
+  @Test
   void aMemberThatWasRestoredAloneDoesNotStartWithTheSettingsOfACluster() {
     Path data = directory.resolve("data");
     String cluster = "--initial-cluster=default=http://127.0.0.1:1,b=http://127.0.0.1:2";

@@ -61,6 +61,12 @@ public final class Settings {
     return settings;
   }
 
+  /** Returns whether an environment has a setting in a {@code MOORING_} variable. */
+  public static boolean hasOwnVariable(Map<String, String> environment) {
+    return FlagCatalogue.instance().all().stream()
+        .anyMatch(flag -> !environment.getOrDefault(flag.variable(PREFIXES.get(0)), "").isEmpty());
+  }
+
   /** The configuration file; null without one. */
   public @Nullable Path configFile() {
     Setting file = get("config-file");

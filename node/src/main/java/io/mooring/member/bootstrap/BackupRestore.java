@@ -25,6 +25,7 @@ import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.LogDirectory;
 import io.mooring.member.datadir.MemberFolder;
+import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
 import java.io.IOException;
@@ -78,6 +79,25 @@ public final class BackupRestore {
    * @param loaded the state, with revision and number of keys
    */
   public record Restored(Path directory, Identity identity, Loaded loaded) {}
+
+  /**
+   * Returns whether the member has nothing to restore, since it is no founder. The restored cluster
+   * consists of the founders, and this member joins it as it has joined the old one. Blocks.
+   *
+   * @throws StartException if it could not join, since its directory still has data
+   */
+  public boolean joinsLater() {
+    if (!config.cluster().auto() || config.cluster().members().containsKey(config.name())) {
+      return false;
+    }
+    Path target = config.dataDir().toAbsolutePath().normalize();
+    try {
+      checkUnused(target);
+    } catch (IOException e) {
+      throw DataDirectory.refuse(target, e);
+    }
+    return true;
+  }
 
   /**
    * Restores a member. Blocks.
@@ -162,6 +182,9 @@ public final class BackupRestore {
     try (DataDirectory directory = DataDirectory.open(staging, format)) {
       Loaded loaded = load(engine, directory, bootstrap, database);
       beginLog(directory);
+      // The settings may still have force-new-cluster, which must not remove the other members.
+      directory.store(
+          directory.directories().startedAt(CopyCheck.location(config), PreviousStart.UNKNOWN));
       directory.seal();
       complete = true;
       return loaded;
