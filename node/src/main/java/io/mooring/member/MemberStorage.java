@@ -149,7 +149,7 @@ public final class MemberStorage {
         InitialEntries.first(log, bootstrap.founding());
       } else if (owner != null) {
         DirectoryFile file = directories.file();
-        forced = ForcedCluster.atStart(config, owner.memberId(), file.previousStart(), log, engine);
+        forced = ForcedCluster.atStart(config, directory, file.previousStart(), log, engine);
         CopyCheck.check(config, owner.memberId(), file, log, engine);
       }
       if (owner != null && engine.state().appliedIndex() == 0 && log.commitIndex() == 0) {

@@ -47,7 +47,8 @@ class RecoverCommandTest {
     terminal.environment(
         Map.of("MOORING_DATA_DIR", directory.toString(), "MOORING_STORAGE_ENGINE", "memory"));
     assertThat(terminal.output("recover --confirm a")).contains("a is a cluster of one");
-    assertThat(recover()).containsPattern("other members +none");
+    assertThat(recover("--confirm=a")).containsPattern("other members +none");
+    assertThat(directory.resolve("member/FORMER-PEERS")).content().contains("http://127.0.0.1:1");
     try (TestNode node = TestNode.start(directory, engine, "--name=a")) {
       terminal.output("put other value", endpoint(node));
       assertThat(terminal.output("get key", endpoint(node))).contains("value");

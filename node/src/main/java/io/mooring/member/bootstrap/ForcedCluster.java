@@ -3,18 +3,27 @@ package io.mooring.member.bootstrap;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.config.NodeConfig;
 import io.mooring.log.LogReader;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.CommandCodec;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.KnownClusterFile;
+import io.mooring.member.datadir.Syncs;
 import io.mooring.membership.ForceDecision;
 import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.CommandEntry;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.LogPreview;
 import io.mooring.raft.core.Entry;
+import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,17 +47,24 @@ public final class ForcedCluster {
    * @return whether the flag has acted
    */
   public static boolean atStart(
-      NodeConfig config, long memberId, PreviousStart stored, SegmentLog log, MvccEngine engine) {
+      NodeConfig config,
+      DataDirectory directory,
+      PreviousStart stored,
+      SegmentLog log,
+      MvccEngine engine)
+      throws IOException {
     if (!config.rules().forceNewCluster()) {
       return false;
     }
+    long memberId = directory.format().identity().memberId();
     PreviousStart previous = stored == PreviousStart.UNKNOWN ? trace(log, memberId) : stored;
     if (ForceDecision.acts(true, previous)) {
       LOG.warn(
           "forcing a new cluster of member {} alone; force-new-cluster acts once, so remove it from"
               + " the settings",
           Long.toHexString(memberId));
-      append(log, memberId, PeerUrls.texts(config.urls().advertisePeer()));
+      MemberTable members = LogPreview.of(log, engine, log.last().index()).members();
+      force(directory, log, members.list(), PeerUrls.texts(config.urls().advertisePeer()));
       return true;
     }
     // Scripts set the flag after the restore of a single member, where it has nothing to do.
@@ -64,11 +80,29 @@ public final class ForcedCluster {
   }
 
   /**
-   * Writes the entry that removes all other members.
+   * Writes the entry that removes all other members. Before that it adds their peer URLs to those
+   * that this member goes on calling, so that they found no other cluster on empty disks (R31).
    *
+   * @param members of the cluster after the last entry of the log
    * @param peerUrls count only if the cluster has removed this member
    */
-  public static void append(SegmentLog log, long memberId, List<String> peerUrls) {
+  static void force(
+      DataDirectory directory, SegmentLog log, List<Member> members, List<String> peerUrls)
+      throws IOException {
+    Identity identity = directory.format().identity();
+    long memberId = identity.memberId();
+    KnownClusterFile file = KnownClusterFile.FORMER_PEERS;
+    Set<String> formerUrls = new TreeSet<>(file.read(directory.root()).getPeerUrlsList());
+    members.stream()
+        .filter(member -> member.getID() != memberId)
+        .forEach(member -> formerUrls.addAll(member.getPeerURLsList()));
+    KnownCluster former =
+        KnownCluster.newBuilder()
+            .setClusterId(identity.clusterId())
+            .addAllPeerUrls(formerUrls)
+            .build();
+    file.write(directory.root(), former, Syncs.ON);
+
     Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
     InitialEntries.force(log, memberId, Command.newBuilder().setFoundCluster(forced).build());

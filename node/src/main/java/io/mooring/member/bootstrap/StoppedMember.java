@@ -135,7 +135,7 @@ public final class StoppedMember implements AutoCloseable {
         directory.store(file.joined());
       }
       Location location = file.location() != null ? file.location() : CopyCheck.location(config);
-      ForcedCluster.append(log, survivor.identity.memberId(), location.peerUrls());
+      ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
       checkNoFailure();
     } catch (IOException | LogException e) {
       throw DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()));
