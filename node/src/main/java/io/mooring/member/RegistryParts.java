@@ -153,7 +153,7 @@ final class RegistryParts {
 
   /** Returns what the APIs over HTTP share on a client loop. */
   HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services own) {
-    return new HttpPipeline.Parts(loop, own.access(), logins, budget);
+    return new HttpPipeline.Parts(loop, own.access(), logins, budget, own.auditor());
   }
 
   /** Creates what the catalogue's API needs on the loop of a hub. */

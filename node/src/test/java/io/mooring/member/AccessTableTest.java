@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +52,8 @@ class AccessTableTest {
       Pattern.compile(
           "KV/Range(Stream)?|Watch/Watch|Lease/Lease(KeepAlive|TimeToLive|Leases)"
               + "|Cluster/MemberList"
-              + "|Maintenance/(Status|Defragment|Hash|HashKV|Snapshot|Downgrade)"
-              + "|Auth/(AuthStatus|Authenticate|(User|Role)(Get|List))"
+              + "|Maintenance/(Status|Defragment|Hash|HashKV|Downgrade)"
+              + "|Auth/(AuthStatus|(User|Role)(Get|List))"
               + "|Election/(Leader|Observe)|Health/.*");
 
   /** What a request needs, and thereby which callers are allowed. */
@@ -289,6 +290,8 @@ class AccessTableTest {
           case "Lock/Unlock" -> users.subList(0, denied.size() + 1);
           // These read before they write, and are denied there.
           case "Lock/Lock", "Election/Campaign" -> permitted;
+          // Its password is wrong, whoever calls.
+          case "Auth/Authenticate" -> Collections.nCopies(row.need().refusals.size(), "");
           case "Maintenance/Alarm" -> row.request().isEmpty() ? List.of() : users;
           default -> CHANGES_NOTHING.matcher(row.rpc()).matches() ? List.of() : users;
         };

@@ -392,5 +392,8 @@ public final class Limits {
   /** Lines that wait for the disk of the audit log. Further ones are dropped and counted. */
   public static final long AUDIT_QUEUE_BYTES = 4L << 20;
 
+  /** Failed logins that get a line in the audit log within a minute. Further ones are counted. */
+  public static final int AUDIT_FAILED_LOGINS = 60;
+
   private Limits() {}
 }

@@ -69,7 +69,7 @@ final class BackupRoutes {
         .services()
         .maintenance()
         .snapshot(
-            new CallContext(parts.loop(), CallContext.NO_DEADLINE, credentials, false),
+            call.context().derive(CallContext.NO_DEADLINE, credentials),
             SnapshotRequest.getDefaultInstance(),
             new Download(api, call.exchange().routing().response(), name));
     return Future.succeededFuture(HttpReply.WRITTEN_BY_ROUTE);

@@ -6,9 +6,12 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
+import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.cluster.MemberTable;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -26,16 +29,21 @@ import org.jspecify.annotations.Nullable;
  * each to {@link #proposed}. One for each loop that proposes, and confined to it.
  *
  * <p>While users are on, a call without a valid login leaves no line. It changes nothing, and
- * strangers could otherwise fill the queue to hide a change.
+ * strangers could otherwise fill the queue to hide a change. Only wrong passwords are recorded, at
+ * the rate of {@link FailedLogins}.
  */
 public final class Auditor {
 
   /**
    * What all loops share.
    *
-   * @param leasedKeys whether leases, and puts with a lease, are recorded
+   * @param leasedKeys whether leases, and all puts with a lease, are recorded
    */
-  public record Log(AuditFile file, boolean leasedKeys) {}
+  public record Log(AuditFile file, boolean leasedKeys, FailedLogins failedLogins) {
+    public Log(AuditFile file, boolean leasedKeys) {
+      this(file, leasedKeys, new FailedLogins(file));
+    }
+  }
 
   /** After these errors a command may have been applied, or may still be. */
   private static final Set<EtcdError> OUTCOME_UNKNOWN =
@@ -51,9 +59,18 @@ public final class Auditor {
 
   private final AuditFile file;
   private final Changes changes;
+  private final FailedLogins failedLogins;
   private final AccessControl access;
+  private final Supplier<View> view;
 
-  public Auditor(Log log, AccessControl access) {
+  /**
+   * Creates the auditor of a loop.
+   *
+   * @param view the member's newest, for the names of members and users
+   */
+  public Auditor(Log log, AccessControl access, Supplier<View> view) {
+    this.failedLogins = log.failedLogins();
+    this.view = view;
     this.file = log.file();
     this.changes = new Changes(log.leasedKeys());
     this.access = access;
@@ -90,7 +107,7 @@ public final class Auditor {
   private void record(Author author, Command command, Future<Outcome> outcome) {
     outcome.onComplete(
         result -> {
-          JsonObject change = changes.describe(command, result.result());
+          JsonObject change = changes.describe(command, result.result(), isRefusal(result.cause()));
           if (change != null) {
             write(author, change, result);
           }
@@ -128,6 +145,24 @@ public final class Auditor {
             });
   }
 
+  /**
+   * Records a login if its password was wrong, on the loop of the call.
+   *
+   * @param failure why the login has failed; an overload or a timeout leaves no line
+   */
+  public void loginFailed(Loop loop, Origin origin, String name, Throwable failure) {
+    boolean wrong =
+        failure instanceof EtcdException known
+            && (known.error() == EtcdError.AUTH_FAILED
+                || known.error() == EtcdError.NO_PASSWORD_USER);
+    if (wrong && failedLogins.admit(loop)) {
+      write(
+          new Author(origin, Future.succeededFuture("")),
+          Changes.ofLogin(name, view.get().auth()),
+          Future.failedFuture(failure));
+    }
+  }
+
   /** Returns the user who has caused a command; fails if that is a stranger. */
   private Future<String> userOf(CallContext context, Command command) {
     Origin origin = context.origin();
@@ -150,6 +185,7 @@ public final class Auditor {
   }
 
   private void write(Author author, JsonObject change, AsyncResult<?> result) {
+    Changes.nameMember(change, author.members);
     // A stranger's write can succeed if users are turned off at that moment.
     Future<String> known = result.succeeded() ? author.user.otherwise("") : author.user;
     known.onSuccess(
@@ -169,12 +205,15 @@ public final class Auditor {
     if (failure == null) {
       line.put("result", "ok");
     } else if (failure instanceof EtcdException known) {
-      WireError error = known.error();
-      line.put("result", isOutcomeUnknown(error) ? "unknown" : "refused")
-          .put("error", KeyText.of(error.text()));
+      line.put("result", isRefusal(known) ? "refused" : "unknown")
+          .put("error", KeyText.of(known.error().text()));
     } else {
       line.put("result", "unknown");
     }
+  }
+
+  private static boolean isRefusal(@Nullable Throwable failure) {
+    return failure instanceof EtcdException known && !isOutcomeUnknown(known.error());
   }
 
   private static boolean isOutcomeUnknown(WireError error) {
@@ -186,10 +225,13 @@ public final class Auditor {
   }
 
   /** Who has caused a change. Read when it begins, since the client may leave before it ends. */
-  private static final class Author {
+  private final class Author {
     final Future<String> user;
     final String address;
     final String call;
+
+    /** With the name of a member that the change removes. */
+    final MemberTable members = view.get().members();
 
     Author(@Nullable Origin origin, Future<String> user) {
       this.user = user;

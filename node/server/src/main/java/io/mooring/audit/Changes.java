@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.ResponseOp;
@@ -15,10 +16,13 @@ import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +36,7 @@ public final class Changes {
   /**
    * Creates the describer.
    *
-   * @param leasedKeys whether leases, and puts with a lease, count as changes
+   * @param leasedKeys whether leases, and all puts with a lease, count as changes
    */
   Changes(boolean leasedKeys) {
     this.leasedKeys = leasedKeys;
@@ -54,16 +58,51 @@ public final class Changes {
     return of(action, user(name));
   }
 
+  /** Describes the download of a backup. */
+  public static JsonObject ofBackup() {
+    return new JsonObject().put("action", "snapshot-save");
+  }
+
+  /**
+   * Describes a login that has failed. A name that no user has is left out, since it may be a
+   * password or a token in the wrong place.
+   */
+  static JsonObject ofLogin(String name, AuthTable users) {
+    return users.user(name) == null
+        ? new JsonObject().put("action", "login")
+        : ofUser("login", name);
+  }
+
+  /**
+   * Adds the name of the member that a change is about, if there is one, or else its peer URLs.
+   *
+   * @param members as they were before the change
+   */
+  static void nameMember(JsonObject change, MemberTable members) {
+    JsonObject target = change.getJsonObject("target");
+    String id = target == null ? null : target.getString("member");
+    Member member = id == null ? null : members.get(Long.parseUnsignedLong(id, 16));
+    if (target == null || member == null) {
+      return;
+    }
+    if (!member.getName().isEmpty()) {
+      target.put("name", KeyText.of(member.getName()));
+    } else if (!target.containsKey("peer_urls")) {
+      target.put("peer_urls", texts(member.getPeerURLsList()));
+    }
+  }
+
   /**
    * Describes a command.
    *
    * @param applied null if the command was refused or its outcome is unknown; then all that it
    *     could have changed is described
+   * @param refused whether it is known to have changed nothing
    * @return null if the command changes nothing that is recorded
    */
-  @Nullable JsonObject describe(Command command, @Nullable Outcome applied) {
+  @Nullable JsonObject describe(Command command, @Nullable Outcome applied, boolean refused) {
     return switch (command.getBodyCase()) {
-      case PUT, DELETE_RANGE, TXN -> ofKeys(command, applied);
+      case PUT, DELETE_RANGE, TXN -> ofKeys(command, applied, recordedLeasedPuts(applied, refused));
       case COMPACTION ->
           of("compact", new JsonObject().put("revision", command.getCompaction().getRevision()));
       case LEASE_GRANT -> ofLease("lease-grant", command.getLeaseGrant().getID());
@@ -93,17 +132,29 @@ public final class Changes {
     };
   }
 
-  private @Nullable JsonObject ofKeys(Command command, @Nullable Outcome applied) {
+  /**
+   * Returns the keys whose put is recorded although it has a lease: those that had none, as far as
+   * that is known. Such a put replaces a setting, and the end of the lease then deletes it.
+   */
+  private Predicate<ByteString> recordedLeasedPuts(@Nullable Outcome applied, boolean refused) {
+    if (leasedKeys) {
+      return key -> true;
+    }
+    return applied == null ? key -> !refused : applied.newlyLeased()::contains;
+  }
+
+  private static @Nullable JsonObject ofKeys(
+      Command command, @Nullable Outcome applied, Predicate<ByteString> leasedPuts) {
     JsonArray keys = new JsonArray();
     if (command.hasPut()) {
-      addPut(keys, command.getPut());
+      addPut(keys, command.getPut(), leasedPuts);
     } else if (command.hasDeleteRange()) {
       DeleteRangeResponse reply = applied == null ? null : (DeleteRangeResponse) applied.response();
       addDelete(keys, command.getDeleteRange(), reply);
     } else if (applied == null) {
-      addBothBranches(keys, command.getTxn());
+      addBothBranches(keys, command.getTxn(), leasedPuts);
     } else {
-      addBranchThatRan(keys, command.getTxn(), txnReply(applied));
+      addBranchThatRan(keys, command.getTxn(), txnReply(applied), leasedPuts);
     }
     if (keys.isEmpty()) {
       return null;
@@ -119,42 +170,44 @@ public final class Changes {
         "a transaction without a reply");
   }
 
-  private void addBranchThatRan(JsonArray keys, TxnRequest txn, TxnResponse reply) {
+  private static void addBranchThatRan(
+      JsonArray keys, TxnRequest txn, TxnResponse reply, Predicate<ByteString> leasedPuts) {
     List<RequestOp> branch = reply.getSucceeded() ? txn.getSuccessList() : txn.getFailureList();
     for (int i = 0; i < branch.size(); i++) {
       RequestOp operation = branch.get(i);
       ResponseOp result = reply.getResponses(i);
       if (operation.hasRequestPut()) {
-        addPut(keys, operation.getRequestPut());
+        addPut(keys, operation.getRequestPut(), leasedPuts);
       } else if (operation.hasRequestDeleteRange()) {
         // A reply that is still to be read has no variant.
         DeleteRangeResponse deleted =
             result.hasResponseDeleteRange() ? result.getResponseDeleteRange() : null;
         addDelete(keys, operation.getRequestDeleteRange(), deleted);
       } else if (operation.hasRequestTxn()) {
-        addBranchThatRan(keys, operation.getRequestTxn(), result.getResponseTxn());
+        addBranchThatRan(keys, operation.getRequestTxn(), result.getResponseTxn(), leasedPuts);
       }
     }
   }
 
-  private void addBothBranches(JsonArray keys, TxnRequest txn) {
+  private static void addBothBranches(
+      JsonArray keys, TxnRequest txn, Predicate<ByteString> leasedPuts) {
     for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
       for (RequestOp operation : branch) {
         if (operation.hasRequestPut()) {
-          addPut(keys, operation.getRequestPut());
+          addPut(keys, operation.getRequestPut(), leasedPuts);
         } else if (operation.hasRequestDeleteRange()) {
           addDelete(keys, operation.getRequestDeleteRange(), null);
         } else if (operation.hasRequestTxn()) {
-          addBothBranches(keys, operation.getRequestTxn());
+          addBothBranches(keys, operation.getRequestTxn(), leasedPuts);
         }
       }
     }
   }
 
-  private void addPut(JsonArray keys, PutRequest put) {
+  private static void addPut(JsonArray keys, PutRequest put, Predicate<ByteString> leasedPuts) {
     if (put.getLease() == 0) {
       keys.add(new JsonObject().put("put", KeyText.of(put.getKey())));
-    } else if (leasedKeys) {
+    } else if (leasedPuts.test(put.getKey())) {
       keys.add(
           new JsonObject()
               .put("put", KeyText.of(put.getKey()))

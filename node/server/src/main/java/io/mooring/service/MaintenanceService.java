@@ -21,6 +21,8 @@ import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.internalpb.Command;
+import io.mooring.audit.Auditor;
+import io.mooring.audit.Changes;
 import io.mooring.backup.KvHash;
 import io.mooring.backup.OutgoingDatabase;
 import io.mooring.backup.StoreScans;
@@ -41,7 +43,9 @@ import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * etcd's Maintenance service: status, alarms, hashes, snapshots and transfers of leadership. One
@@ -63,6 +67,7 @@ public final class MaintenanceService {
   private final Leadership leadership;
   private final StoreScans scans;
   private final LongSupplier unixSeconds;
+  private final @Nullable Auditor auditor;
 
   /** Creates the service of a loop; only the scans of the whole store are shared by all loops. */
   public MaintenanceService(
@@ -73,7 +78,8 @@ public final class MaintenanceService {
       StoreCapacity capacity,
       Leadership leadership,
       StoreScans scans,
-      LongSupplier unixSeconds) {
+      LongSupplier unixSeconds,
+      @Nullable Auditor auditor) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
@@ -82,6 +88,7 @@ public final class MaintenanceService {
     this.leadership = leadership;
     this.scans = scans;
     this.unixSeconds = unixSeconds;
+    this.auditor = auditor;
   }
 
   /** Serves Maintenance.Status from this member's own state. */
@@ -176,8 +183,7 @@ public final class MaintenanceService {
    */
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
     long beganUnixSeconds = unixSeconds.getAsLong();
-    access
-        .local(context, () -> Access.need(Access.Need.ROOT))
+    permitBackup(context)
         .compose(permitted -> catchUp(context))
         .onFailure(replies::fail)
         .onSuccess(
@@ -190,6 +196,12 @@ public final class MaintenanceService {
                         scans.meter().recordBackup(beganUnixSeconds);
                       }
                     }));
+  }
+
+  /** The audit log has a download from its start, since a part of it already reveals data. */
+  private Future<View> permitBackup(CallContext context) {
+    Supplier<Future<View>> check = () -> access.local(context, () -> Access.need(Access.Need.ROOT));
+    return auditor == null ? check.get() : auditor.administer(context, Changes.ofBackup(), check);
   }
 
   /** Returns whether this member now has every acknowledged write. Never fails. */

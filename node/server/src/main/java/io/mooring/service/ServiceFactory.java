@@ -198,7 +198,7 @@ public final class ServiceFactory {
     LeaseReader leases = new LeaseReader(loop, store.readers());
     AccessControl access = new AccessControl(consensus, tokens, leases);
     Admission admission = new Admission(cluster.admission(), ~seed);
-    Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access);
+    Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access, consensus::view);
     Proposer proposer =
         new Proposer(
             consensus,
@@ -234,7 +234,8 @@ public final class ServiceFactory {
         administration.capacity(),
         administration.leadership(),
         administration.scans(),
-        administration.unixSeconds());
+        administration.unixSeconds(),
+        core.auditor());
   }
 
   /** Creates the way of a loop to the leader's leases. */

@@ -454,12 +454,12 @@ public final class Machine {
 
   private Outcome finish(KeyWriter writer, MessageLite response) {
     revision = writer.revision();
-    return done(response);
+    return done(response).withNewlyLeased(writer.newlyLeased());
   }
 
   private Outcome finishDeferred(KeyWriter writer, DeferredReads deferred) {
     revision = writer.revision();
-    return Outcome.doneDeferred(revision, deferred);
+    return Outcome.doneDeferred(revision, deferred).withNewlyLeased(writer.newlyLeased());
   }
 
   private Outcome done(MessageLite response) {

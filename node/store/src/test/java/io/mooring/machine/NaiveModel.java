@@ -50,6 +50,7 @@ final class NaiveModel {
   /** The next revision, while a command changes it. */
   private TreeMap<ByteString, KeyValue> work = new TreeMap<>(BYTES);
 
+  private final List<ByteString> newlyLeased = new ArrayList<>();
   private boolean changed;
 
   NaiveModel() {
@@ -233,13 +234,14 @@ final class NaiveModel {
   private void begin() {
     work = new TreeMap<>(newest());
     changed = false;
+    newlyLeased.clear();
   }
 
   private Outcome end(com.google.protobuf.MessageLite response) {
     if (changed) {
       states.add(work);
     }
-    return Outcome.done(revision(), response);
+    return Outcome.done(revision(), response).withNewlyLeased(List.copyOf(newlyLeased));
   }
 
   private @Nullable WireError refuse(PutRequest request) {
@@ -360,6 +362,9 @@ final class NaiveModel {
             .setCreateRevision(previous == null ? revision() + 1 : previous.getCreateRevision())
             .setVersion(previous == null ? 1 : previous.getVersion() + 1);
     work.put(request.getKey(), kv.build());
+    if (previous != null && previous.getLease() == 0 && kv.getLease() != 0) {
+      newlyLeased.add(request.getKey());
+    }
     changed = true;
     PutResponse.Builder response = PutResponse.newBuilder();
     if (request.getPrevKv() && previous != null) {

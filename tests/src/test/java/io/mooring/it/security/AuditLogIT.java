@@ -126,7 +126,7 @@ class AuditLogIT {
     String to = Long.toHexString(member.id());
     send(root, "POST /console/api/leader", JsonObject.of("to", to).encode());
     assertThat(onlyLine("root", "POST /console/api/leader").getJsonObject("target"))
-        .isEqualTo(JsonObject.of("member", to));
+        .isEqualTo(JsonObject.of("member", to, "name", member.name()));
   }
 
   @Test

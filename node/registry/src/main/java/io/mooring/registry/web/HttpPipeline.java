@@ -3,6 +3,7 @@ package io.mooring.registry.web;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
+import io.mooring.audit.Auditor;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.grpc.ClientAddress;
@@ -44,9 +45,17 @@ public final class HttpPipeline implements Handler<RoutingContext> {
           Code.RESOURCE_EXHAUSTED,
           "the request was carried out, but the member has no memory for its reply");
 
-  /** What the pipelines of one loop share. */
+  /**
+   * What the pipelines of one loop share.
+   *
+   * @param auditor null without an audit log
+   */
   public record Parts(
-      Loop loop, AccessControl access, PasswordLogins passwords, MemoryBudget budget) {}
+      Loop loop,
+      AccessControl access,
+      PasswordLogins passwords,
+      MemoryBudget budget,
+      @Nullable Auditor auditor) {}
 
   /** Learns of each reply, for metrics and the log. */
   @FunctionalInterface
@@ -113,9 +122,17 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         request.response().closeHandler(closed -> disconnected());
       }
       Future.succeededFuture(request)
-          .compose(any -> api.login(request).check(parts.passwords, parts.loop, deadlineNs))
+          .compose(any -> check(api.login(request)))
           .compose(this::serve)
           .onComplete(reply -> reply(reply, null), this::fail);
+    }
+
+    private Future<Credentials> check(Login login) {
+      Future<Credentials> checked = login.check(parts.passwords, parts.loop, deadlineNs);
+      Auditor auditor = parts.auditor;
+      return auditor == null
+          ? checked
+          : checked.onFailure(cause -> auditor.loginFailed(parts.loop, this, login.user(), cause));
     }
 
     private Future<HttpReply> serve(Credentials credentials) {

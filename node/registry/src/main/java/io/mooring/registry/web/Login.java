@@ -39,6 +39,11 @@ public final class Login {
     return userAndPassword == null && token == null;
   }
 
+  /** Returns the name that comes with a password; empty without one. */
+  String user() {
+    return userAndPassword == null ? "" : userAndPassword.split(":", 2)[0];
+  }
+
   /** Checks a password. A token is passed on, since the access control checks it. */
   Future<Credentials> check(PasswordLogins passwords, Loop loop, long deadlineNs) {
     // As in the gateway, a certificate is no user: a browser sends it for the pages of any site.

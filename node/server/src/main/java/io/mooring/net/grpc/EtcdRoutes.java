@@ -54,6 +54,7 @@ import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.audit.Auditor;
 import io.mooring.audit.Changes;
+import io.mooring.base.Check;
 import io.mooring.net.grpc.GrpcRoutes.UnaryMethod;
 import io.mooring.service.AuthService;
 import io.mooring.service.ClusterService;
@@ -65,6 +66,7 @@ import io.mooring.service.LockService;
 import io.mooring.service.MaintenanceService;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.WatchService;
+import io.mooring.service.call.Origin;
 import io.vertx.core.json.JsonObject;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -170,7 +172,7 @@ public final class EtcdRoutes {
   private static void auth(GrpcRoutes routes, AuthService auth, @Nullable Auditor auditor) {
     String service = "/etcdserverpb.Auth/";
     routes
-        .unary(service + "Authenticate", AuthenticateRequest.parser(), auth::authenticate)
+        .unary(service + "Authenticate", AuthenticateRequest.parser(), login(auth, auditor))
         .unary(
             service + "UserAdd",
             AuthUserAddRequest.parser(),
@@ -234,6 +236,19 @@ public final class EtcdRoutes {
         "RoleRevokePermission",
         AuthRoleRevokePermissionRequest.parser(),
         AuthCommand.Builder::setRoleRevokePermission);
+  }
+
+  private static UnaryMethod<AuthenticateRequest> login(
+      AuthService auth, @Nullable Auditor auditor) {
+    if (auditor == null) {
+      return auth::authenticate;
+    }
+    return (context, request) -> {
+      Origin origin = Check.present(context.origin(), "origin");
+      return auth.authenticate(context, request)
+          .onFailure(
+              cause -> auditor.loginFailed(context.loop(), origin, request.getName(), cause));
+    };
   }
 
   private static <Q extends MessageLite> void replicated(

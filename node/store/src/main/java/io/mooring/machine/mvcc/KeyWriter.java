@@ -42,6 +42,7 @@ public final class KeyWriter {
   private final StateHash hash;
   private final long baseRevision;
   private @Nullable DeferredReads deferred;
+  private @Nullable List<ByteString> newlyLeased;
   private int nextSub;
 
   /**
@@ -76,6 +77,11 @@ public final class KeyWriter {
   /** Returns the store's revision after the changes so far. */
   public long revision() {
     return changed() ? baseRevision + 1 : baseRevision;
+  }
+
+  /** Returns the keys that existed without a lease, and have been put with one. */
+  public List<ByteString> newlyLeased() {
+    return newlyLeased == null ? List.of() : newlyLeased;
   }
 
   /**
@@ -120,6 +126,12 @@ public final class KeyWriter {
       leaseId = Check.present(old, "ignore_lease, but no key (M8)").leaseId();
     }
     write(key, previous, value, leaseId);
+    if (leaseId != 0 && previous != null && previous.leaseId() == 0) {
+      if (newlyLeased == null) {
+        newlyLeased = new ArrayList<>();
+      }
+      newlyLeased.add(request.getKey());
+    }
     if (!prevKv || previous == null) {
       return PutResponse.getDefaultInstance();
     }
