@@ -1,6 +1,11 @@
 package io.mooring.base;
 
+import java.lang.ref.PhantomReference;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
 import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +23,14 @@ public final class ChunkPool {
   /** A stack: the chunk that came back last may still be in the processor's cache. */
   private final ConcurrentLinkedDeque<ByteBuffer> free = new ConcurrentLinkedDeque<>();
 
+  /**
+   * Lent chunks that will not return. They count until the garbage collector has taken them: it may
+   * not run for long, since direct memory causes no collection.
+   */
+  private final Set<Reference<ByteBuffer>> forgotten = ConcurrentHashMap.newKeySet();
+
+  private final ReferenceQueue<ByteBuffer> collected = new ReferenceQueue<>();
+
   /** Creates a pool that never holds or lends more than {@code maxBytes} in all. */
   public ChunkPool(long maxBytes) {
     maxChunks = (int) Math.min(Integer.MAX_VALUE, maxBytes / WireBuffer.CHUNK_BYTES);
@@ -28,6 +41,10 @@ public final class ChunkPool {
     ByteBuffer chunk = free.poll();
     if (chunk != null) {
       return chunk;
+    }
+    for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
+      forgotten.remove(gone);
+      made.decrementAndGet();
     }
     if (made.incrementAndGet() > maxChunks) {
       made.decrementAndGet();
@@ -41,13 +58,13 @@ public final class ChunkPool {
     free.push(chunk.clear());
   }
 
-  /** Lets new chunks replace lent ones that do not return. The garbage collector frees those. */
-  void forget(int chunks) {
-    made.addAndGet(-chunks);
+  /** Lets a new chunk replace a lent one, once the garbage collector has taken that. */
+  void forget(ByteBuffer chunk) {
+    forgotten.add(new PhantomReference<>(chunk, collected));
   }
 
   /** Chunks that are lent at the moment. */
   int lent() {
-    return made.get() - free.size();
+    return made.get() - free.size() - forgotten.size();
   }
 }

@@ -245,6 +245,11 @@ public final class WireBuffer {
     return value == 0 ? 0 : 1 + varintSize(value);
   }
 
+  /** Whether the buffer has chunks of a pool. */
+  public boolean hasBorrowed() {
+    return !borrowed.isEmpty();
+  }
+
   /** Returns the chunks to their pool, which lends them again. The bytes are lost. */
   public void recycle() {
     if (pool != null) {
@@ -259,7 +264,7 @@ public final class WireBuffer {
    */
   public void forget() {
     if (pool != null) {
-      pool.forget(borrowed.size());
+      borrowed.forEach(pool::forget);
       borrowed = List.of();
     }
   }

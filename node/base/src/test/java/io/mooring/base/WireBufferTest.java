@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class WireBufferTest {
@@ -75,16 +77,31 @@ class WireBufferTest {
     assertThat(pool.lent()).isZero();
   }
 
-  /** The pool never lends a forgotten chunk again, and makes another in its place. */
+  /** The pool never lends a forgotten chunk again, and never has more than its limit. */
   @Test
-  void forgottenChunksAreReplaced() {
-    for (int round = 0; round < 3; round++) {
-      WireBuffer buffer = new WireBuffer(100, pool);
-      buffer.bytes(ByteBuffer.wrap(new byte[LENT_CHUNKS * WireBuffer.CHUNK_BYTES]));
-      assertThat(pool.lent()).isEqualTo(LENT_CHUNKS);
-      buffer.forget();
-      buffer.recycle();
-      assertThat(pool.lent()).isZero();
-    }
+  void forgottenChunksAreReplacedOnceTheyAreCollected() {
+    List<WireBuffer> ofAConnection = new ArrayList<>(List.of(fill()));
+    assertThat(pool.lent()).isEqualTo(LENT_CHUNKS);
+    ofAConnection.forEach(WireBuffer::forget);
+    ofAConnection.forEach(WireBuffer::recycle);
+    assertThat(pool.lent()).isZero();
+    assertThat(fill().chunks()).noneMatch(ByteBuffer::isDirect);
+
+    ofAConnection.clear();
+    Awaitility.await()
+        .until(
+            () -> {
+              System.gc();
+              WireBuffer next = fill();
+              int lent = pool.lent();
+              next.recycle();
+              return lent == LENT_CHUNKS;
+            });
+  }
+
+  private WireBuffer fill() {
+    WireBuffer buffer = new WireBuffer(100, pool);
+    buffer.bytes(ByteBuffer.wrap(new byte[LENT_CHUNKS * WireBuffer.CHUNK_BYTES]));
+    return buffer;
   }
 }

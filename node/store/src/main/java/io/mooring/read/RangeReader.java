@@ -306,6 +306,7 @@ public final class RangeReader {
       }
       // Bytes that wait for a reader thread count towards the budget too.
       if (!reply.reserve(reply.size() + scan.heldBytes())) {
+        reply.close();
         return Future.failedFuture(ReplyBudget.REFUSAL.exception());
       }
       Promise<ReplyBuffer> promise = loop.promise();
@@ -393,9 +394,11 @@ public final class RangeReader {
   }
 
   private static Future<ReplyBuffer> withinBudget(ReplyBuffer reply) {
-    return reply.reserve()
-        ? Future.succeededFuture(reply)
-        : Future.failedFuture(ReplyBudget.REFUSAL.exception());
+    if (reply.reserve()) {
+      return Future.succeededFuture(reply);
+    }
+    reply.close();
+    return Future.failedFuture(ReplyBudget.REFUSAL.exception());
   }
 
   private void refuseIfExpired(long deadlineNs) {

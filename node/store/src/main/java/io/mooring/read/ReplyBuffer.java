@@ -147,19 +147,22 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
   /** Whether {@link #close} has an effect, so that a small reply needs no callback. */
   public boolean needsClose() {
-    return reservedBytes > 0 || onClose != null;
+    return reservedBytes > 0 || onClose != null || bytes.hasBorrowed();
   }
 
-  /** Closes the buffer after its bytes have been written. */
-  public void written() {
-    bytes.recycle();
+  /** Closes the buffer after a write has failed, whose connection may still read the bytes. */
+  public void abandon() {
+    bytes.forget();
     close();
   }
 
-  /** Returns the share of the budget. Further calls have no effect. */
+  /**
+   * Returns the share of the budget, and lets other replies reuse the memory. Further calls have no
+   * effect.
+   */
   @Override
   public void close() {
-    bytes.forget();
+    bytes.recycle();
     if (budget != null && reservedBytes > 0) {
       long returnedBytes = reservedBytes;
       reservedBytes = 0;

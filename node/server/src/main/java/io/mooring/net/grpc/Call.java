@@ -323,9 +323,9 @@ public abstract class Call<Q extends MessageLite> implements Origin {
       written.onComplete(
           done -> {
             if (done.succeeded()) {
-              reply.written();
-            } else {
               reply.close();
+            } else {
+              reply.abandon();
             }
             if (unread != null) {
               unread.end();

@@ -56,7 +56,9 @@ final class RecordCodec {
   private final String where;
   private final CRC32C crc = new CRC32C();
   private ByteBuffer linksBlock = ByteBuffer.allocate(256);
-  private ByteBuffer out = ByteBuffer.allocateDirect(SMALLEST_BUFFER_BYTES);
+
+  /** Direct from its first use on. Readers never encode, so their codecs cost only heap. */
+  private ByteBuffer out = ByteBuffer.allocate(0);
 
   /** Position of the decoder in the record. */
   private int at;
@@ -390,7 +392,8 @@ final class RecordCodec {
   /** The codec's own direct buffer, cleared, with at least this capacity. Borrowed. */
   ByteBuffer buffer(int bytes) {
     if (out.capacity() < bytes) {
-      out = ByteBuffer.allocateDirect(Math.max(bytes, out.capacity() * 2));
+      int doubled = Math.max(SMALLEST_BUFFER_BYTES, out.capacity() * 2);
+      out = ByteBuffer.allocateDirect(Math.max(bytes, doubled));
     }
     return out.clear();
   }

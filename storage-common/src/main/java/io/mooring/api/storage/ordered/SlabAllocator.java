@@ -1,6 +1,7 @@
 package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.heap.ReaderEpoch;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,13 +28,20 @@ final class SlabAllocator {
   /** A record larger than this fraction of a slab stays an object of its own. */
   private static final int SMALLEST_SHARE = 16;
 
-  /** Free slabs beyond this limit are left to the garbage collector. */
+  /** Free slabs beyond this limit become {@link #surplus}. */
   private static final int MAX_FREE_BYTES = 64 << 20;
 
   /** A slab that only readers of epochs up to {@code lastEpoch} may still see. */
   private record Retired(Slab slab, long lastEpoch) {}
 
   private final ArrayDeque<Slab> free = new ArrayDeque<>();
+
+  /**
+   * Free slabs that the garbage collector may take. Until it does they are reused: direct memory
+   * causes no collection, so slabs that were merely dropped could pile up.
+   */
+  private final ArrayDeque<WeakReference<Slab>> surplus = new ArrayDeque<>();
+
   private final ArrayDeque<Retired> retired = new ArrayDeque<>();
   private final List<Slab> emptied = new ArrayList<>();
 
@@ -43,8 +51,14 @@ final class SlabAllocator {
   private ReaderEpoch epoch = new ReaderEpoch(0);
   private Slab current;
   private final int slabBytes;
+  private final int maxFreeSlabs;
 
   SlabAllocator(int slabBytes) {
+    this(slabBytes, MAX_FREE_BYTES);
+  }
+
+  SlabAllocator(int slabBytes, int maxFreeBytes) {
+    maxFreeSlabs = maxFreeBytes / slabBytes;
     this.slabBytes = slabBytes;
     current = new Slab(slabBytes);
   }
@@ -84,6 +98,9 @@ final class SlabAllocator {
   private Slab take() {
     reclaim();
     Slab slab = free.poll();
+    while (slab == null && !surplus.isEmpty()) {
+      slab = surplus.remove().get();
+    }
     if (slab == null) {
       slab = new Slab(slabBytes);
     }
@@ -146,8 +163,10 @@ final class SlabAllocator {
       if (!seen(next)) {
         all.remove();
         assert poisoned(next.slab());
-        if (free.size() < MAX_FREE_BYTES / slabBytes) {
+        if (free.size() < maxFreeSlabs) {
           free.add(next.slab());
+        } else {
+          surplus.add(new WeakReference<>(next.slab()));
         }
       }
     }

@@ -7,7 +7,9 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.heap.ReaderEpoch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SlabAllocatorTest {
@@ -53,6 +55,25 @@ class SlabAllocatorTest {
     publish();
     addSlab();
     assertThat(add().slab).isSameAs(first.get(0).slab);
+  }
+
+  /** Only a garbage collection would free them, and direct memory causes none. */
+  @Test
+  void slabsBeyondTheLimitOfFreeOnesAreReusedWhileTheyExist() {
+    int slabBytes = 64 << 10;
+    SlabAllocator limited = new SlabAllocator(slabBytes, 2 * slabBytes);
+    Row row = new Row(new Version(KEY, 2, 2, 0, 1, 0, null), 3, null, false);
+    Set<SlabAllocator.Slab> used = new HashSet<>();
+    for (int burst = 0; burst < 5; burst++) {
+      List<Row> rows = new ArrayList<>();
+      for (int i = 0; i < 10 * 16; i++) {
+        rows.add(limited.add(row, ByteBuffer.allocate(slabBytes / 16)));
+      }
+      rows.forEach(each -> used.add(each.slab));
+      rows.forEach(limited::release);
+      limited.published(limited.nextEpoch());
+    }
+    assertThat(used).as("the slabs of one burst, and the current one").hasSize(11);
   }
 
   @Test
