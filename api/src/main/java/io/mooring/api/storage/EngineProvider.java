@@ -39,6 +39,18 @@ public interface EngineProvider {
     return 0;
   }
 
-  /** Opens the store in the configured directory and creates it when the directory is empty. */
+  /**
+   * The file descriptors that one store may have open at once, for an engine that needs more than a
+   * handful. A member keeps them free of client connections, for two stores. Any thread.
+   */
+  default int maxOpenFiles() {
+    return 0;
+  }
+
+  /**
+   * Opens the store in the configured directory and creates it when the directory is empty. If a
+   * file is missing or incomplete, the others must stay as usable as they are: the operator may put
+   * it back.
+   */
   MvccEngine open(EngineConfig config);
 }

@@ -112,6 +112,15 @@ public interface MvccEngine extends AutoCloseable {
   void releaseSpace(long freeBytes);
 
   /**
+   * Gives back now what deleted and compacted data takes on disk, for an operator who has asked for
+   * it. Reads and writes go on meanwhile. Any thread; blocks.
+   *
+   * @throws EngineException of kind {@code FULL} if that needs more space than is free; the engine
+   *     goes on
+   */
+  default void defragment() {}
+
+  /**
    * The version of the format in which the data is stored now, in the engine's own numbering; 0 if
    * the engine does not tell. The member logs it at the start, and after {@link
    * EngineListener#wrote} if it has changed. Never blocks.

@@ -127,14 +127,14 @@ public final class MaintenanceService {
   }
 
   /**
-   * Serves Maintenance.Defragment, which has nothing to do: the engines return and reuse space
-   * while they run. Operators' scripts call it after a compaction, so it succeeds. As in etcd the
-   * response has no header.
+   * Serves Maintenance.Defragment, for this member's own store. Unlike etcd the member serves
+   * meanwhile. As in etcd the response has no header.
    */
   public Future<ReplyBuffer> defragment(CallContext context, DefragmentRequest request) {
     return access
         .local(context, () -> Access.need(Access.Need.ROOT))
-        .map(view -> ReplyBuffer.of(DefragmentResponse.getDefaultInstance()));
+        .compose(view -> scans.defragment(context.loop(), view))
+        .map(done -> ReplyBuffer.of(DefragmentResponse.getDefaultInstance()));
   }
 
   /**

@@ -1,7 +1,11 @@
 package io.mooring.backup;
 
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
@@ -126,6 +130,37 @@ public final class StoreScans {
                     version,
                     () -> meter.snapshotNs().record(loop.nowNs() - beganNs)))
         .onFailure(cause -> close(loop, readers, stream::close));
+  }
+
+  /**
+   * Defragments the engine, which takes the place of a scan meanwhile.
+   *
+   * @param loop the future completes there
+   */
+  public Future<Void> defragment(Loop loop, View view) {
+    if (running.incrementAndGet() > Limits.STORE_SCANS) {
+      running.decrementAndGet();
+      return Future.failedFuture(REFUSAL.exception());
+    }
+    ReaderPool waiting = readers::offerCold; // there may be only two of the others
+    return waiting
+        .submit(loop, () -> defragment(view.engine()), REFUSAL)
+        .andThen(done -> running.decrementAndGet())
+        .mapEmpty();
+  }
+
+  private static MvccEngine defragment(MvccEngine engine) {
+    try {
+      engine.defragment();
+      return engine;
+    } catch (EngineException e) {
+      throw switch (e.kind()) {
+        case FULL ->
+            new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + e.getMessage()).exception();
+        case CLOSED -> REFUSAL.exception(); // a snapshot has replaced it, or the member stops
+        case CORRUPT, IO, INCOMPATIBLE -> e;
+      };
+    }
   }
 
   /**

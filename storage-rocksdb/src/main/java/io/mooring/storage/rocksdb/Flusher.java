@@ -4,11 +4,6 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.OrderedStore.Listener;
 import io.mooring.api.storage.ordered.OrderedStore.Sizes;
 import java.util.List;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,25 +14,18 @@ import org.rocksdb.RocksDBException;
 
 /**
  * Makes commits durable on its own thread, and reports up to which commit they are. Once a second
- * it also checks RocksDB's threads for errors and measures the store.
+ * it also checks RocksDB's threads for errors, measures the store, and updates the {@link
+ * ManifestMark}.
  */
 final class Flusher {
-
-  private static final long POLL_MS = 1_000;
-  private static final int CLOSE_WAIT_SECONDS = 30;
-
-  /**
-   * What a compaction may write before it deletes its inputs: eight flushes and the first level. If
-   * it finds no space, RocksDB accepts no more writes.
-   */
-  private static final long COMPACTION_BYTES = 768L << 20;
 
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
   private final RocksSettings settings;
   private final RocksErrors errors;
   private final long flushBytes;
-  private final ScheduledThreadPoolExecutor thread;
+  private final ManifestMark mark;
+  private final StoreThread thread;
 
   private final AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
   private final AtomicBoolean wanted = new AtomicBoolean();
@@ -60,6 +48,7 @@ final class Flusher {
       List<ColumnFamilyHandle> families,
       RocksSettings settings,
       RocksErrors errors,
+      ManifestMark mark,
       RefCount users,
       long flushBytes) {
     this.db = db;
@@ -67,28 +56,14 @@ final class Flusher {
     this.settings = settings;
     this.errors = errors;
     this.flushBytes = flushBytes;
-    thread = threadThatUses(users);
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.mark = mark;
+    thread = new StoreThread("rocksdb-flush", users, errors);
     measure();
-  }
-
-  /** The thread counts as a user of the database until its last task has returned. */
-  private static ScheduledThreadPoolExecutor threadThatUses(RefCount users) {
-    if (!users.tryEnter()) {
-      throw new IllegalStateException("the database was released before its flusher started");
-    }
-    return new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "rocksdb-flush")) {
-      @Override
-      protected void terminated() {
-        users.leave();
-      }
-    };
   }
 
   void start(Listener listener) {
     this.listener = listener;
-    var unused =
-        thread.scheduleWithFixedDelay(guarded(this::poll), POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+    thread.eachSecond(guarded(this::poll));
   }
 
   /** The fault that stopped all writes, or null. */
@@ -107,26 +82,13 @@ final class Flusher {
   /** Requests a flush, unless one is already requested and has not started. */
   void startFlush() {
     if (wanted.compareAndSet(false, true)) {
-      try {
-        thread.execute(guarded(this::flush));
-      } catch (RejectedExecutionException e) {
-        // The store is closing, which also flushes.
-      }
+      thread.execute(guarded(this::flush));
     }
   }
 
   /** Flushes and waits for the end of the flush. Throws the fault of the store if there is one. */
   void sync() {
-    try {
-      thread.submit(guarded(this::flush)).get();
-    } catch (RejectedExecutionException | CancellationException e) {
-      throw errors.closed();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new EngineException(EngineException.Kind.IO, "interrupted while syncing", e);
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e.getCause());
-    }
+    thread.await(guarded(this::flush));
     @Nullable EngineException cause = failure.get();
     if (cause != null) {
       throw cause;
@@ -161,11 +123,11 @@ final class Flusher {
       fail(errors.of("cannot flush", e));
     }
     if (failure.get() == null) {
+      measure(); // first: the report lets the member delete its log
       durable = target;
       if (listener != null) {
         listener.durable(target.sequence);
       }
-      measure();
     }
   }
 
@@ -185,7 +147,8 @@ final class Flusher {
     }
   }
 
-  private void fail(EngineException cause) {
+  /** Stops all writes, and tells the listener. Any thread. */
+  void fail(EngineException cause) {
     if (failure.compareAndSet(null, cause) && listener != null) {
       listener.failed(cause);
     }
@@ -194,15 +157,25 @@ final class Flusher {
   private void measure() {
     try {
       long allocatedBytes = db.getAggregatedLongProperty("rocksdb.total-sst-files-size");
+      long inUseBytes = db.getAggregatedLongProperty("rocksdb.live-sst-files-size");
+      boolean otherFiles = inUseBytes != sizes.inUseBytes();
       sizes =
           new Sizes(
               allocatedBytes,
-              db.getAggregatedLongProperty("rocksdb.live-sst-files-size"),
-              Math.min(allocatedBytes, COMPACTION_BYTES),
+              inUseBytes,
+              Math.min(allocatedBytes, RocksSettings.COMPACTION_BYTES),
               settings.cacheUsageBytes());
+      if (otherFiles) {
+        mark.update(db);
+      }
     } catch (RocksDBException e) {
-      // Statistics only: keep the old values.
+      // The old values will do.
     }
+  }
+
+  /** Measures the store now, and waits for that. */
+  void refreshSizes() {
+    thread.await(guarded(this::measure));
   }
 
   Sizes sizes() {
@@ -214,11 +187,6 @@ final class Flusher {
     if (flush) {
       startFlush();
     }
-    thread.shutdown();
-    try {
-      thread.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    thread.close();
   }
 }

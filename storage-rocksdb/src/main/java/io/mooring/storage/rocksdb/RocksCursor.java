@@ -96,8 +96,8 @@ final class RocksCursor implements StoreCursor {
     checkPlaced();
     if (keyBytes == MISSING) {
       keyBytes = iterator.key(scratch.key().clear());
-      if (keyBytes > scratch.key().capacity()) {
-        iterator.key(scratch.key().clear(keyBytes));
+      if (!scratch.key().fits(keyBytes)) {
+        iterator.key(scratch.key().large(keyBytes));
       }
     }
     return scratch.key().readOnly(keyBytes);
@@ -108,8 +108,8 @@ final class RocksCursor implements StoreCursor {
     checkPlaced();
     if (valueBytes == MISSING) {
       valueBytes = iterator.value(scratch.value().clear());
-      if (valueBytes > scratch.value().capacity()) {
-        iterator.value(scratch.value().clear(valueBytes));
+      if (!scratch.value().fits(valueBytes)) {
+        iterator.value(scratch.value().large(valueBytes));
       }
     }
     return scratch.value().readOnly(valueBytes);

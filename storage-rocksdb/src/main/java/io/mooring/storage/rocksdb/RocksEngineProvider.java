@@ -7,6 +7,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
 import io.mooring.api.storage.ordered.ValueLayout;
+import java.io.File;
 import java.util.List;
 
 /** Opens the engine {@code rocksdb}. */
@@ -55,6 +56,11 @@ public final class RocksEngineProvider implements EngineProvider {
   }
 
   @Override
+  public int maxOpenFiles() {
+    return RocksSettings.openFiles();
+  }
+
+  @Override
   public MvccEngine open(EngineConfig config) {
     long heapBytes = config.cacheBytes() / HEAP_SHARE;
     OrderedProfile profile =
@@ -66,6 +72,16 @@ public final class RocksEngineProvider implements EngineProvider {
             .with(config);
     long flushBytes = config.maxBacklogBytes() / FLUSH_SHARE;
     RocksStore store = RocksStore.open(config.directory(), tuning, flushBytes);
-    return OrderedEngine.open(NAME, config, profile, ValueLayout.of(config), store);
+    OrderedEngine engine = OrderedEngine.open(NAME, config, profile, ValueLayout.of(config), store);
+    store.compactWhenQuiet(usage(engine, config));
+    return engine;
+  }
+
+  private static FileCompactor.Usage usage(OrderedEngine engine, EngineConfig config) {
+    File disk = config.directory().toFile();
+    return new FileCompactor.Usage(
+        () -> engine.state().logicalBytes(),
+        engine::reclaimedBytes,
+        () -> disk.getTotalSpace() == 0 ? Long.MAX_VALUE : disk.getUsableSpace());
   }
 }

@@ -34,6 +34,21 @@ final class RocksErrors {
     return new EngineException(kind, message, cause);
   }
 
+  /** The refusal of a directory that RocksDB would open as a new or an older store. */
+  EngineException incomplete(String fault) {
+    String advice = "; put the file back, or rebuild this member from the others";
+    return new EngineException(
+        Kind.CORRUPT, "RocksDB in " + directory + ": " + fault + advice, null);
+  }
+
+  /** The refusal of a compaction, which is no fault of the store. */
+  EngineException noSpaceToCompact(long neededBytes, long freeBytes) {
+    String message =
+        "RocksDB in %s: rewriting its files needs %s MiB, and %s MiB are free"
+            .formatted(directory, (neededBytes >> 20) + 1, freeBytes >> 20);
+    return new EngineException(Kind.FULL, message, null);
+  }
+
   /** A fault that RocksDB counted in its own threads. RocksDB does not say which one it was. */
   EngineException inBackground(long count) {
     return new EngineException(

@@ -73,11 +73,25 @@ final class RocksSettings implements AutoCloseable {
   private static final int KEYS_LEVEL_RATIO = 5;
   private static final long TARGET_FILE_BYTES = 32 * MIB;
 
+  /**
+   * What a compaction may write before it deletes its inputs: eight flushes and the first level.
+   */
+  static final long COMPACTION_BYTES = 768 * MIB;
+
   /** Enough for 512 GiB. A read of a file that is not open costs several reads of the disk. */
   private static final int MAX_OPEN_FILES = 16_384;
 
-  /** RocksDB gets one part in so many of the files that the process may open. */
-  private static final int OPEN_FILES_PART = 4;
+  /** RocksDB takes so many even if it is allowed fewer. */
+  private static final int MIN_OPEN_FILES = 20;
+
+  /**
+   * A store gets one part in so many of the files that the process may open. A member has two
+   * stores while it loads a snapshot.
+   */
+  private static final int OPEN_FILES_PART = 8;
+
+  /** RocksDB rounds the share of each shard of its open files up, so shards must not be tiny. */
+  private static final int MIN_SHARD_FILES = 256;
 
   private static final long MAX_MANIFEST_BYTES = 4 * MIB;
   private static final long SYNC_EVERY_BYTES = MIB;
@@ -90,11 +104,14 @@ final class RocksSettings implements AutoCloseable {
   private final FlushOptions flushOptions;
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
-  RocksSettings(RocksTuning tuning) {
+  /**
+   * @param create whether the directory has no data, so that RocksDB may create what is missing
+   */
+  RocksSettings(RocksTuning tuning, boolean create) {
     long cacheBytes = tuning.cacheBytes();
     cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS));
     dbOptions = own(new DBOptions());
-    safety(dbOptions);
+    safety(dbOptions, create);
     dbOptions.setAllowMmapReads(tuning.mmapReads());
     pace(
         dbOptions,
@@ -118,10 +135,11 @@ final class RocksSettings implements AutoCloseable {
   /**
    * Options that make sure that a crash or a damaged file is noticed and never repaired silently.
    */
-  private static void safety(DBOptions options) {
+  private static void safety(DBOptions options, boolean create) {
     options
-        .setCreateIfMissing(true)
-        .setCreateMissingColumnFamilies(true)
+        // A new database or family deletes the table files that it finds.
+        .setCreateIfMissing(create)
+        .setCreateMissingColumnFamilies(create)
         // A system crash may leave any part of the unsynced log; recover only the prefix before the
         // damage.
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
@@ -139,11 +157,14 @@ final class RocksSettings implements AutoCloseable {
   }
 
   private static void pace(DBOptions options, int backgroundJobs, WriteBufferManager buffers) {
+    int openFiles = openFiles();
+    int shards = Math.max(1, openFiles / MIN_SHARD_FILES);
     options
         .setMaxBackgroundJobs(backgroundJobs)
         .setWriteBufferManager(buffers)
         .setAllowConcurrentMemtableWrite(false) // one writer
-        .setMaxOpenFiles(openFiles(processFileLimit()))
+        .setMaxOpenFiles(openFiles)
+        .setTableCacheNumshardbits(Integer.numberOfTrailingZeros(Integer.highestOneBit(shards)))
         .setSkipStatsUpdateOnDbOpen(true)
         .setMaxManifestFileSize(MAX_MANIFEST_BYTES)
         // Each new write-ahead log would take 64 MiB at once, which a small disk may not have.
@@ -157,13 +178,16 @@ final class RocksSettings implements AutoCloseable {
         .setStatsPersistPeriodSec(0);
   }
 
-  /**
-   * Returns the files that RocksDB may keep open, for a limit that is negative if there is none.
-   */
+  /** Returns the files that a store of this process may keep open. */
+  static int openFiles() {
+    return openFiles(processFileLimit());
+  }
+
+  /** {@link #openFiles()} for a limit of the process, which is negative if there is none. */
   static int openFiles(long processLimit) {
     return processLimit < 0
         ? MAX_OPEN_FILES
-        : (int) Math.min(MAX_OPEN_FILES, processLimit / OPEN_FILES_PART);
+        : (int) Math.max(MIN_OPEN_FILES, Math.min(MAX_OPEN_FILES, processLimit / OPEN_FILES_PART));
   }
 
   private static long processFileLimit() {
@@ -199,6 +223,7 @@ final class RocksSettings implements AutoCloseable {
         .setLevel0StopWritesTrigger(LEVEL0_STOP_FILES)
         .setMaxBytesForLevelBase(LEVEL_BASE_BYTES)
         .setTargetFileSizeBase(TARGET_FILE_BYTES)
+        .setMaxCompactionBytes(COMPACTION_BYTES)
         .setLevelCompactionDynamicLevelBytes(true)
         .setForceConsistencyChecks(true);
     if (space == Space.LATEST || space == Space.HISTORY) {
@@ -248,7 +273,8 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /**
-   * The default column family, which stays empty, followed by one for each {@link Space} in order.
+   * The default column family, for {@link FileCompactor}, followed by one for each {@link Space} in
+   * order.
    */
   List<ColumnFamilyDescriptor> families() {
     return families;

@@ -5,17 +5,21 @@ import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.Space;
 import io.mooring.api.storage.ordered.StoreTxn;
 import io.mooring.api.storage.ordered.StoreView;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -42,7 +46,10 @@ final class RocksStore implements OrderedStore {
   private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Space.values().length];
   private final ReadOptions newest = new ReadOptions().setVerifyChecksums(true);
   private final ScratchPool scratch = new ScratchPool();
+  private final NativePath path;
   private final Flusher flusher;
+  private final FileCompactor compactor;
+  private final StoreThread compactorThread;
   private final Preloader preloader;
   private final long closeWaitMs;
 
@@ -54,15 +61,19 @@ final class RocksStore implements OrderedStore {
   /** Number of commits. Written only by the writer thread, after a batch has become visible. */
   private volatile long commits;
 
+  private volatile FileCompactor.@Nullable Usage usage;
+
   private RocksStore(
-      RocksErrors errors,
+      Path directory,
+      NativePath path,
       RocksSettings settings,
       RocksDB db,
       List<ColumnFamilyHandle> handles,
       Preloader preloader,
       long flushBytes,
       long closeWaitMs) {
-    this.errors = errors;
+    this.path = path;
+    this.errors = new RocksErrors(directory);
     this.settings = settings;
     this.db = db;
     this.handles = handles;
@@ -70,7 +81,10 @@ final class RocksStore implements OrderedStore {
     for (Space space : Space.values()) {
       families[space.ordinal()] = handles.get(1 + space.ordinal());
     }
-    flusher = new Flusher(db, handles, settings, errors, users, flushBytes);
+    ManifestMark mark = new ManifestMark(directory);
+    flusher = new Flusher(db, handles, settings, errors, mark, users, flushBytes);
+    compactor = new FileCompactor(this);
+    compactorThread = new StoreThread("rocksdb-compact", users, errors);
     this.closeWaitMs = closeWaitMs;
   }
 
@@ -87,24 +101,73 @@ final class RocksStore implements OrderedStore {
   static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
     NativeLibrary.load(directory);
     RocksErrors errors = new RocksErrors(directory);
-    RocksSettings settings = new RocksSettings(tuning);
+    boolean create;
+    NativePath path;
+    try {
+      create = !hasData(directory);
+      if (!create && !Files.exists(directory.resolve("CURRENT"))) {
+        throw errors.incomplete("CURRENT is missing");
+      }
+      new ManifestMark(directory).check(errors);
+      path = NativePath.of(directory);
+    } catch (IOException e) {
+      throw errors.unexpected(e);
+    }
+    RocksSettings settings = new RocksSettings(tuning, create);
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
-      RocksDB db =
-          RocksDB.open(settings.dbOptions(), directory.toString(), settings.families(), handles);
+      RocksDB db = RocksDB.open(settings.dbOptions(), path.name(), settings.families(), handles);
       Preloader preloader =
           new Preloader(
               directory, tuning.mmapReads() ? Preloader::halfOfMemory : () -> 0, System::nanoTime);
-      return new RocksStore(errors, settings, db, handles, preloader, flushBytes, closeWaitMs);
+      return new RocksStore(
+          directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs);
     } catch (RocksDBException e) {
       settings.close();
+      path.close();
       throw errors.of("cannot open", e);
+    }
+  }
+
+  /** Whether a table file or a log has rows. A creation that was killed leaves only other files. */
+  private static boolean hasData(Path directory) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.{sst,log}")) {
+      for (Path file : files) {
+        if (Files.size(file) > 0) {
+          return true;
+        }
+      }
+      return false;
     }
   }
 
   @Override
   public void listen(Listener listener) {
     flusher.start(listener);
+  }
+
+  /** Begins to remove deleted rows from the files. Called once, after {@link #listen}. */
+  void compactWhenQuiet(FileCompactor.Usage usage) {
+    this.usage = usage;
+    compactorThread.eachSecond(
+        () -> {
+          try {
+            compactor.poll(usage, System::nanoTime);
+          } catch (RocksDBException e) {
+            compactionFailed(errors.of("cannot compact", e));
+          } catch (RuntimeException | Error e) {
+            compactionFailed(errors.unexpected(e));
+          }
+        });
+  }
+
+  /** Reports a fault, unless closing has canceled the compaction. */
+  private EngineException compactionFailed(EngineException fault) {
+    if (isClosed()) {
+      return errors.closed();
+    }
+    flusher.fail(fault);
+    return fault;
   }
 
   @Override
@@ -120,7 +183,7 @@ final class RocksStore implements OrderedStore {
 
   /** Makes a batch visible. Writer thread. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
-  void commit(WriteBatch batch, long sequence) {
+  void commit(WriteBatch batch, Map<Space, FileCompactor.Tombstones> deleted, long sequence) {
     @Nullable EngineException failure = flusher.failure();
     if (failure != null) {
       throw failure;
@@ -133,8 +196,14 @@ final class RocksStore implements OrderedStore {
     // Count the commit only after the write: a snapshot taken in between is newer than required,
     // which is harmless.
     commits++;
-    leaveSnapshot(shared.getAndSet(null));
+    written();
     flusher.committed(sequence, batch.getDataSize());
+    compactor.committed(batch.getDataSize(), deleted);
+  }
+
+  /** Gives up the shared snapshot, which would keep a compaction from dropping what is deleted. */
+  void written() {
+    leaveSnapshot(shared.getAndSet(null));
   }
 
   void txnClosed() {
@@ -202,13 +271,17 @@ final class RocksStore implements OrderedStore {
     ColumnFamilyHandle family = family(space);
     ScratchPool.Scratch value = scratch.value();
     try {
+      if (!scratch.key().fits(key.length)) {
+        byte[] found = db.get(family, options, key);
+        return found == null ? null : ByteBuffer.wrap(found).asReadOnlyBuffer();
+      }
       // RocksJava reports an absent key by a C++ exception, which costs more than the lookup.
       if (space == Space.DEAD && !db.keyMayExist(family, options, scratch.key().filledWith(key))) {
         return null;
       }
       int bytes = db.get(family, options, scratch.key().filledWith(key), value.clear());
-      if (bytes > value.capacity()) {
-        bytes = db.get(family, options, scratch.key().filledWith(key), value.clear(bytes));
+      if (!value.fits(bytes)) {
+        db.get(family, options, key, value.large(bytes));
       }
       return bytes == RocksDB.NOT_FOUND ? null : value.readOnly(bytes);
     } catch (RocksDBException e) {
@@ -218,6 +291,11 @@ final class RocksStore implements OrderedStore {
 
   RocksIterator iterator(Space space, ReadOptions options) {
     return db.newIterator(family(space), options);
+  }
+
+  /** The database, for the store's own threads, which count as its users. */
+  RocksDB db() {
+    return db;
   }
 
   ColumnFamilyHandle family(Space space) {
@@ -252,20 +330,28 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** RocksDB itself compacts only when there are new rows, and a full disk refuses these. */
   @Override
   public void compact() {
-    enter();
-    try (CompactRangeOptions options =
-        new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-      for (ColumnFamilyHandle family : families) {
-        db.compactRange(family, null, null, options);
-      }
-    } catch (RocksDBException e) {
-      throw errors.of("cannot compact", e);
-    } finally {
-      users.leave();
-    }
+    // FileCompactor watches the free space itself, and does not block the caller.
+  }
+
+  @Override
+  public void defragment() {
+    FileCompactor.Usage known = Objects.requireNonNull(usage, "compactWhenQuiet comes first");
+    compactorThread.await(
+        () -> {
+          try {
+            compactor.compactNow(known);
+          } catch (RocksDBException e) {
+            throw compactionFailed(errors.of("cannot compact", e));
+          }
+        });
+    flusher.refreshSizes();
+  }
+
+  /** For tests, which poll it themselves. */
+  FileCompactor compactor() {
+    return compactor;
   }
 
   @Override
@@ -293,6 +379,8 @@ final class RocksStore implements OrderedStore {
       return;
     }
     preloader.close();
+    compactor.cancel();
+    compactorThread.close();
     flusher.close(flush);
     leaveSnapshot(shared.getAndSet(null));
     users.leave();
@@ -312,7 +400,9 @@ final class RocksStore implements OrderedStore {
     newest.close();
     handles.forEach(ColumnFamilyHandle::close);
     db.close();
+    compactor.close();
     settings.close();
+    path.close();
     released.countDown();
   }
 }

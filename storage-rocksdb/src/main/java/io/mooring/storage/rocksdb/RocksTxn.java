@@ -2,7 +2,10 @@ package io.mooring.storage.rocksdb;
 
 import io.mooring.api.storage.ordered.Space;
 import io.mooring.api.storage.ordered.StoreTxn;
+import io.mooring.storage.rocksdb.FileCompactor.Tombstones;
 import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -14,6 +17,7 @@ final class RocksTxn implements StoreTxn {
   private final WriteBatch batch = new WriteBatch();
   private final ScratchPool.Pair scratch;
   private final ScratchPool.Scratch key;
+  private final Map<Space, Tombstones> deleted = new EnumMap<>(Space.class);
   private boolean closed;
 
   /** The caller has entered the store as a user; closing the transaction leaves it. */
@@ -27,7 +31,13 @@ final class RocksTxn implements StoreTxn {
   public void put(Space space, byte[] key, ByteBuffer value) {
     checkOpen();
     try {
-      batch.put(store.family(space), this.key.filledWith(key), value);
+      if (this.key.fits(key.length)) {
+        batch.put(store.family(space), this.key.filledWith(key), value);
+      } else {
+        byte[] copy = new byte[value.remaining()];
+        value.get(copy);
+        batch.put(store.family(space), key, copy);
+      }
     } catch (RocksDBException e) {
       throw store.errors().of("cannot put", e);
     }
@@ -46,6 +56,8 @@ final class RocksTxn implements StoreTxn {
     } catch (RocksDBException e) {
       throw store.errors().of("cannot delete", e);
     }
+    byte[] kept = key.clone();
+    deleted.merge(space, new Tombstones(1, kept, kept), Tombstones::plus);
   }
 
   @Override
@@ -67,7 +79,7 @@ final class RocksTxn implements StoreTxn {
   @Override
   public void commit(long sequence) {
     checkOpen();
-    store.commit(batch, sequence);
+    store.commit(batch, deleted, sequence);
     close();
   }
 

@@ -1,21 +1,21 @@
 package io.mooring.storage.rocksdb;
 
 import java.nio.ByteBuffer;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a limited number of buffers for reuse, because direct memory is slow to allocate and to
- * release.
+ * The direct buffers into which RocksDB copies keys and values. They have a fixed size and are
+ * never dropped: only a garbage collection frees direct memory, and its use causes none. So the
+ * pool has as many as were ever in use at once. What is too large for them goes through the heap.
  */
 final class ScratchPool {
 
-  private static final int KEY_BYTES = 1 << 10;
-  private static final int VALUE_BYTES = 4 << 10;
-  private static final int KEPT = 64;
-  private static final int LARGEST_KEPT_BYTES = 256 << 10;
+  static final int KEY_BYTES = 2 << 10;
+  static final int VALUE_BYTES = 32 << 10;
 
-  private final ArrayBlockingQueue<Pair> free = new ArrayBlockingQueue<>(KEPT);
+  /** A stack: the pair that came back last may still be in the processor's cache. */
+  private final ConcurrentLinkedDeque<Pair> free = new ConcurrentLinkedDeque<>();
 
   /** One buffer for keys and one for values. */
   record Pair(Scratch key, Scratch value) {}
@@ -26,59 +26,54 @@ final class ScratchPool {
     return pair != null ? pair : new Pair(new Scratch(KEY_BYTES), new Scratch(VALUE_BYTES));
   }
 
-  /**
-   * Returns a pair to the pool. The garbage collector takes it instead when it has grown large or
-   * the pool is full.
-   */
   void giveBack(Pair pair) {
-    if (Math.max(pair.key.capacity(), pair.value.capacity()) <= LARGEST_KEPT_BYTES) {
-      free.offer(pair);
-    }
+    pair.key.large = null;
+    pair.value.large = null;
+    free.push(pair);
   }
 
-  /**
-   * A direct buffer into which RocksDB copies a key or a value, and a read-only view of it for the
-   * caller. It grows when necessary. One thread at a time.
-   */
+  /** The place of a key or a value, and a read-only view of it. One thread at a time. */
   static final class Scratch {
 
-    private ByteBuffer buffer;
-    private ByteBuffer readOnlyView;
+    private final ByteBuffer direct;
+    private final ByteBuffer directView;
+    private byte @Nullable [] large;
 
     Scratch(int capacity) {
-      buffer = ByteBuffer.allocateDirect(capacity);
-      readOnlyView = buffer.asReadOnlyBuffer();
+      direct = ByteBuffer.allocateDirect(capacity);
+      directView = direct.asReadOnlyBuffer();
     }
 
-    /** The buffer, cleared. */
+    /** Whether the direct buffer can hold so many bytes. */
+    boolean fits(int bytes) {
+      return bytes <= direct.capacity();
+    }
+
+    /** The direct buffer, cleared. */
     ByteBuffer clear() {
-      return buffer.clear();
+      return direct.clear();
     }
 
-    /** The buffer, cleared, with at least this capacity. The old content is lost. */
-    ByteBuffer clear(int bytes) {
-      if (bytes > buffer.capacity()) {
-        buffer = ByteBuffer.allocateDirect(Integer.highestOneBit(bytes - 1) << 1);
-        readOnlyView = buffer.asReadOnlyBuffer();
-      }
-      return buffer.clear();
-    }
-
-    /** The buffer with a key, ready to be read by RocksDB. */
+    /** The direct buffer with a key that {@link #fits}, ready to be read by RocksDB. */
     ByteBuffer filledWith(byte[] bytes) {
-      return clear(bytes.length).put(bytes).flip();
+      return clear().put(bytes).flip();
     }
 
-    int capacity() {
-      return buffer.capacity();
+    /** An array of at least so many bytes, which do not fit the direct buffer. */
+    byte[] large(int bytes) {
+      if (large == null || large.length < bytes) {
+        large = new byte[bytes];
+      }
+      return large;
     }
 
     /**
-     * A read-only, big-endian view of the first bytes of the buffer, valid until the buffer is used
-     * again.
+     * A read-only, big-endian view of content of this size, valid until the scratch is used again.
      */
     ByteBuffer readOnly(int bytes) {
-      return readOnlyView.limit(bytes).position(0);
+      return fits(bytes)
+          ? directView.limit(bytes).position(0)
+          : ByteBuffer.wrap(large(bytes), 0, bytes).asReadOnlyBuffer();
     }
   }
 }

@@ -7,7 +7,7 @@
  * which is atomic across all column families, and the member's log has everything that is not
  * flushed.
  *
- * <p>The package owns one background thread per store, besides those of RocksDB. It never touches
+ * <p>The package owns two background threads per store, besides those of RocksDB. It never touches
  * native memory after close: each native object has an owner here that counts its users.
  *
  * <p>Internal: not a supported API.

@@ -45,13 +45,15 @@ class RocksEngineTest extends MvccEngineTck {
       public MvccEngine open(EngineConfig config) {
         RocksStore store =
             RocksStore.open(config.directory(), RocksTuning.of(NATIVE_BYTES), FLUSH_BYTES);
-        MvccEngine engine =
+        OrderedEngine engine =
             OrderedEngine.open(
                 name(),
                 config,
                 OrderedProfile.lazy(HEAP_BYTES, HEAP_BYTES),
                 ValueLayout.separateFrom(10, 0),
                 store);
+        store.compactWhenQuiet(
+            new FileCompactor.Usage(() -> 0, engine::reclaimedBytes, () -> Long.MAX_VALUE));
         stores.put(engine, store);
         return engine;
       }

@@ -380,6 +380,68 @@ class RocksStoreTest {
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
   }
 
+  /** RocksDB would replay the log of "c" over the state with "a", and delete the file of "b". */
+  @Test
+  void aCutManifestIsRefusedInsteadOfLosingTheCommitsInBetween() throws IOException {
+    put(Space.LATEST, "a", "1");
+    store.sync();
+    Path manifest = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
+    byte[] earlier = Files.readAllBytes(manifest);
+    put(Space.LATEST, "b", "2");
+    store.sync();
+    put(Space.LATEST, "c", "3");
+    store.abandon();
+    byte[] whole = Files.readAllBytes(manifest);
+    Files.write(manifest, earlier);
+    assertThatThrownBy(this::open)
+        .hasMessageContaining(manifest.getFileName() + " was cut from " + whole.length);
+    Files.write(manifest, whole);
+    open();
+    try (StoreView view = store.view()) {
+      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1", "b=2", "c=3");
+    }
+  }
+
+  @Test
+  void aMissingCurrentIsNoNewStore() throws IOException {
+    put(Space.LATEST, "a", "1");
+    store.abandon();
+    Files.delete(directory.resolve("CURRENT"));
+    assertThatThrownBy(this::open).hasMessageContaining("CURRENT is missing; put the file back");
+    assertThat(directory.resolve("CURRENT")).doesNotExist();
+  }
+
+  @Test
+  void aCreationThatWasKilledIsRepeated() throws IOException {
+    store.close();
+    Files.delete(directory.resolve("CURRENT"));
+    for (Path log : logs()) {
+      Files.delete(log);
+    }
+    open();
+    put(Space.LATEST, "a", "1");
+  }
+
+  @Test
+  void largeRowsTakeNoDirectMemory() {
+    put(Space.LATEST, "k".repeat(ScratchPool.KEY_BYTES), "v".repeat(ScratchPool.VALUE_BYTES));
+    String longKey = "l".repeat(ScratchPool.KEY_BYTES + 1);
+    String longValue = "w".repeat(ScratchPool.VALUE_BYTES + 1);
+    put(Space.LATEST, longKey, longValue + longValue);
+    put(Space.LATEST, "m", longValue);
+    try (StoreView view = store.view();
+        StoreCursor cursor = view.cursor(Space.LATEST)) {
+      assertThat(cursor.next() && cursor.key().isDirect() && cursor.value().isDirect()).isTrue();
+      assertThat(cursor.next()).isTrue();
+      assertThat(cursor.key().isDirect() || cursor.value().isDirect()).isFalse();
+      assertThat(text(cursor.key())).isEqualTo(longKey);
+      assertThat(cursor.next()).isTrue();
+      assertThat(text(cursor.value())).isEqualTo(longValue);
+      assertThat(get(view, Space.LATEST, "m")).isEqualTo(longValue);
+      assertThat(get(view, Space.LATEST, longKey + "absent")).isNull();
+    }
+  }
+
   @Test
   @Covers("S12")
   void failedBackgroundWriteStopsTheStore() throws Exception {
@@ -453,7 +515,8 @@ class RocksStoreTest {
 
   @Test
   void openFilesFollowTheLimitOfTheProcess() {
-    assertThat(RocksSettings.openFiles(1_024)).isEqualTo(256);
+    assertThat(RocksSettings.openFiles(1_024)).isEqualTo(128);
+    assertThat(RocksSettings.openFiles(100)).as("what RocksDB takes anyway").isEqualTo(20);
     assertThat(RocksSettings.openFiles(1 << 20)).isEqualTo(16_384);
     assertThat(RocksSettings.openFiles(-1)).isEqualTo(16_384);
   }

@@ -15,6 +15,7 @@ import io.mooring.api.testing.Covers;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** What compaction removes, what it keeps, and when. */
 abstract class CompactionCases extends ContractCases {
@@ -46,6 +47,23 @@ abstract class CompactionCases extends ContractCases {
     assertEqualsModel(engine(), store.model());
     store.commit(store.revision());
     reclaimTo(store.revision());
+    assertEqualsModel(engine(), store.model());
+  }
+
+  @Test
+  @Timeout(60)
+  void defragmentingChangesNothingThatCanBeRead() {
+    engine().defragment();
+    long last = smallHistory(new Random(7)).revision();
+    try (Snapshot before = engine().snapshot()) {
+      ReferenceModel.Commit seen = store.model().last();
+      store.commit(last / 2);
+      engine().defragment();
+      TckAssertions.assertReader(before, store.model(), seen);
+    }
+    engine().defragment();
+    assertEqualsModel(engine(), store.model());
+    reopen();
     assertEqualsModel(engine(), store.model());
   }
 

@@ -189,6 +189,11 @@ public final class RangeTombstoneEngine implements MvccEngine {
   }
 
   @Override
+  public void defragment() {
+    base.defragment();
+  }
+
+  @Override
   public EngineStats stats() {
     return base.stats();
   }

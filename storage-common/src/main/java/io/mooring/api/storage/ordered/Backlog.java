@@ -52,6 +52,9 @@ final class Backlog {
   /** Whether the apply thread waits in {@link #awaitMerged}. */
   private volatile boolean mergeAwaited;
 
+  private volatile long settleRequests;
+  private long settledRequests;
+
   private @Nullable EngineException failure;
 
   /** Writes some commits; null if a thread of the engine does so. */
@@ -184,7 +187,12 @@ final class Backlog {
   private void awaitWork(long waitNs) {
     long startNs = System.nanoTime();
     boolean interrupted = false;
-    while (failure == null && !closing && !urgent && !mergeAwaited && !batchReady()) {
+    while (failure == null
+        && !closing
+        && !urgent
+        && !mergeAwaited
+        && settleRequest() == 0
+        && !batchReady()) {
       long nowNs = System.nanoTime();
       long leftNs = waitNs - (nowNs - startNs);
       if (!waiting.isEmpty()) {
@@ -286,6 +294,42 @@ final class Backlog {
     }
   }
 
+  /**
+   * Waits until the commits so far are merged, and the history that they have compacted is removed
+   * as far as pins allow. Returns early if the engine closes. Any thread.
+   */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+  void awaitSettled() {
+    awaitWritten();
+    lock.lock();
+    try {
+      long request = ++settleRequests;
+      while (failure == null && !closing && settledRequests < request) {
+        awaitWriter();
+      }
+      throwFailure();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The number of the newest call of {@link #awaitSettled}; 0 if none waits. Writer thread. */
+  long settleRequest() {
+    long request = settleRequests;
+    return request > settledRequests ? request : 0;
+  }
+
+  /** Ends the calls of {@link #awaitSettled} up to one. Writer thread. */
+  void settled(long request) {
+    lock.lock();
+    try {
+      settledRequests = request;
+      spaceFreed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Makes all current and later calls of waiting threads fail. */
   void fail(EngineException cause) {
     lock.lock();
@@ -305,6 +349,7 @@ final class Backlog {
     lock.lock();
     try {
       closing = true;
+      spaceFreed.signalAll();
       workAdded.signalAll();
     } finally {
       lock.unlock();

@@ -508,6 +508,14 @@ public final class OrderedEngine implements MvccEngine {
   }
 
   @Override
+  public void defragment() {
+    checkOpen();
+    backlog.awaitSettled();
+    checkOpen();
+    store.defragment();
+  }
+
+  @Override
   public int format() {
     return writer.format();
   }
@@ -591,7 +599,8 @@ public final class OrderedEngine implements MvccEngine {
     return writer.highestDead();
   }
 
-  long reclaimedBytes() {
+  /** The logical bytes that compaction has removed in the whole life of the store. Any thread. */
+  public long reclaimedBytes() {
     return writer.reclaimedBytes();
   }
 

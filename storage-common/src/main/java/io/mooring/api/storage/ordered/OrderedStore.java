@@ -70,6 +70,13 @@ public interface OrderedStore extends AutoCloseable {
   void compact();
 
   /**
+   * Serves {@link io.mooring.api.storage.MvccEngine#defragment}, once the engine has deleted all
+   * rows that it no longer needs. Unlike for {@link #compact}, the store itself must check that the
+   * disk has the space. Any thread; blocks.
+   */
+  default void defragment() {}
+
+  /**
    * Closes the store. It waits a limited time for open views. A view that stays open longer keeps
    * its native resources until it is closed; only then are the remaining resources released.
    */

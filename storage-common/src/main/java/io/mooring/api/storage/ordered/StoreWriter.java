@@ -64,6 +64,11 @@ final class StoreWriter {
   /** There was no commit for {@link #IDLE_NS}. */
   private boolean idle;
 
+  /** The {@link Backlog#settleRequest} that is being served, or 0, and the history's end then. */
+  private long settleRequest;
+
+  private long settleMain;
+
   // The following values are published to all threads.
   private volatile long writtenIndex;
   private volatile long removedBelow;
@@ -168,6 +173,7 @@ final class StoreWriter {
     idle = taken.isEmpty() && (idle || waitNs > 0);
     boolean awaited = backlog.mergeAwaited();
     boolean catchUp = (idle && merger.hasUnmerged()) || (awaited && isOverlayFull());
+    catchUp |= mergesToSettle();
     if (compactor.phase() == Compactor.Phase.IDLE) {
       long target = compactTarget();
       if (target > meta.historyFrom) {
@@ -197,6 +203,30 @@ final class StoreWriter {
       return idle ? 0 : IDLE_NS;
     }
     return meta.compactRevision > meta.historyFrom ? PIN_WAIT_NS : Long.MAX_VALUE;
+  }
+
+  /**
+   * Serves {@link Backlog#awaitSettled}.
+   *
+   * @return whether that waits for merging
+   */
+  private boolean mergesToSettle() {
+    if (settleRequest == 0) {
+      settleRequest = backlog.settleRequest();
+      settleMain = meta.historyThrough;
+      if (settleRequest == 0) {
+        return false;
+      }
+    }
+    if (merger.mergedBelow() <= settleMain) {
+      merger.restartPassFor(settleMain + 1);
+      return true;
+    }
+    if (compactor.phase() == Compactor.Phase.IDLE && compactTarget() <= meta.historyFrom) {
+      backlog.settled(settleRequest);
+      settleRequest = 0;
+    }
+    return false;
   }
 
   private boolean isOverlayFull() {

@@ -1,0 +1,71 @@
+package io.mooring.storage.rocksdb;
+
+import io.mooring.api.storage.EngineException;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** A background thread of a store. It uses the database until its last task has returned. */
+final class StoreThread {
+
+  private static final long POLL_MS = 1_000;
+  private static final int CLOSE_WAIT_SECONDS = 30;
+
+  private final RocksErrors errors;
+  private final ScheduledThreadPoolExecutor thread;
+
+  StoreThread(String name, RefCount users, RocksErrors errors) {
+    if (!users.tryEnter()) {
+      throw new IllegalStateException("the database was released before " + name + " started");
+    }
+    this.errors = errors;
+    thread =
+        new ScheduledThreadPoolExecutor(1, task -> new Thread(task, name)) {
+          @Override
+          protected void terminated() {
+            users.leave();
+          }
+        };
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  /** Repeats a task that throws nothing. */
+  void eachSecond(Runnable task) {
+    var unused = thread.scheduleWithFixedDelay(task, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Queues a task that throws nothing. No effect after {@link #close}. */
+  void execute(Runnable task) {
+    try {
+      thread.execute(task);
+    } catch (RejectedExecutionException e) {
+      // The store is closing.
+    }
+  }
+
+  /** Runs a task, waits for its end, and throws the {@link EngineException} that it has thrown. */
+  void await(Runnable task) {
+    try {
+      thread.submit(task).get();
+    } catch (RejectedExecutionException | CancellationException e) {
+      throw errors.closed();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new EngineException(EngineException.Kind.IO, "interrupted while waiting", e);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof EngineException fault ? fault : errors.unexpected(e);
+    }
+  }
+
+  /** Stops the thread after the queued tasks. Waits a limited time. */
+  void close() {
+    thread.shutdown();
+    try {
+      thread.awaitTermination(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
