@@ -260,6 +260,11 @@ public final class MemberStorage {
     return SpaceQuota.of(setBytes, configured.provider(), host.resources());
   }
 
+  /** The file descriptors that one store of the engine may take. */
+  int maxEngineFiles() {
+    return configured.provider().maxOpenFiles();
+  }
+
   /** Events of the engine's background work. */
   EngineEvents engineEvents() {
     return engineEvents;

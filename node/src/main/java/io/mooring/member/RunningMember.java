@@ -9,7 +9,9 @@ import io.mooring.audit.Auditor;
 import io.mooring.auth.JwtKeys;
 import io.mooring.auth.Logins;
 import io.mooring.base.Check;
+import io.mooring.base.Limits;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.OpenFiles;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Catalogue;
@@ -256,18 +258,30 @@ public final class RunningMember implements AutoCloseable {
   }
 
   private void listenForClients(ClientApi api) {
+    List<ClientListener> listeners = clientListeners();
+    loops.connections().limit(core.resources(), reservedFiles());
+    // Already now: after a restart all clients connect as soon as the first loop listens.
+    loops.connections().guard(listeners.stream().map(each -> each.address().port()).toList());
     ClientServer clients =
         Futures.await(
             ClientServer.start(
                 loops.vertx(),
-                clientListeners(),
+                listeners,
                 loops.clientLoops(),
                 loops.connections(),
                 api::handlersOf),
             "listening for clients");
     closeLater("closing the client listeners", clients::stop);
-    loops.connections().limit(clients.ports(), core.resources());
+    loops.connections().guard(clients.ports()); // also those that the system has chosen
     clientPorts = clients.ports().subList(0, clients.ports().size() - config.dialects().size());
+  }
+
+  /** The file descriptors that engine, DNS and probes may take. */
+  private long reservedFiles() {
+    // There are two stores while a snapshot is loaded, and other members ask for probes, too.
+    return 2L * core.storage().maxEngineFiles()
+        + (dns == null ? 0 : Limits.DNS_CONNECTIONS)
+        + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
   }
 
   private void closeLater(String closing, Supplier<Future<?>> close) {

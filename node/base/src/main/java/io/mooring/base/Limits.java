@@ -19,10 +19,10 @@ public final class Limits {
   public static final int CONNECTIONS_HEAP_PART = 4;
 
   /**
-   * File descriptors that connections leave to storage and members. Without them, a flood of
-   * clients could keep the engine from opening its files.
+   * File descriptors that connections leave to the log, to temporary files and to other members.
+   * They also leave those that are open at the start, and the shares of engine, DNS and probes.
    */
-  public static final int RESERVED_FILES = 150;
+  public static final int RESERVED_FILES = 100;
 
   /** Time in which a new connection must send its first request or HTTP/2 settings, or close. */
   public static final int FIRST_REQUEST_SECONDS = 10;
@@ -164,8 +164,8 @@ public final class Limits {
   public static final int WAITING_READS_HEAP_PART = 8;
 
   /**
-   * Calls that read the whole store at the same time: hashes and snapshots. A further one gets
-   * "etcdserver: too many requests".
+   * Calls that read the whole store at the same time: hashes, snapshots and defragmentations. A
+   * further one gets "etcdserver: too many requests".
    */
   public static final int STORE_SCANS = 4;
 
@@ -287,7 +287,7 @@ public final class Limits {
   /** The longest timeout of a probe. A registration with a longer one is refused. */
   public static final int PROBE_TIMEOUT_SECONDS = 30;
 
-  /** Probes that a member has under way. Further ones wait. */
+  /** Probes that a member has under way, see {@link OpenFiles#MAX_PROBES}. Further ones wait. */
   public static final int PROBES = 1_000;
 
   /** Leases held by the expiry guard that the leader names. A list lacks the further ones. */

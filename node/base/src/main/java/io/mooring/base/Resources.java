@@ -9,9 +9,11 @@ package io.mooring.base;
  */
 public record Resources(long heapBytes, int processors) {
 
-  /** The whole heap and all processors. */
+  /** The whole heap, and all processors unless their event loops would take too many files. */
   public static final Resources PROCESS =
-      new Resources(Runtime.getRuntime().maxMemory(), Runtime.getRuntime().availableProcessors());
+      new Resources(
+          Runtime.getRuntime().maxMemory(),
+          Math.min(Runtime.getRuntime().availableProcessors(), OpenFiles.MAX_EVENT_LOOPS));
 
   /** Validates the sizes. */
   public Resources {

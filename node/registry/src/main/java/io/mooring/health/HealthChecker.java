@@ -1,6 +1,6 @@
 package io.mooring.health;
 
-import io.mooring.base.Limits;
+import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.Draft;
@@ -53,7 +53,7 @@ final class HealthChecker implements LeaderTask.Duty {
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
   private final CheckSchedule schedule;
-  private final ProbeQueue queue = new ProbeQueue(Limits.PROBES);
+  private final ProbeQueue queue = new ProbeQueue(OpenFiles.MAX_PROBES);
   private final LeaderTask leadership;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
   private long skippedNs;

@@ -4,7 +4,7 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.base.Dangers;
-import io.mooring.base.Limits;
+import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
@@ -123,7 +123,7 @@ public final class RegistryVerticle extends VerticleBase {
   }
 
   private Future<JsonObject> witness(Prober prober, Probe probe) {
-    if (witnessing >= Limits.PROBES) {
+    if (witnessing >= OpenFiles.MAX_PROBES) {
       return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
     }
     witnessing++;

@@ -65,13 +65,15 @@ public final class WatchService {
    */
   public record Bounds(int streamResponses, long streamBytes, long totalBytes, long leaderCheckNs) {
 
-    /** Divides an eighth of the heap between the client loops. */
+    /** Divides an eighth of the heap between the client loops, and at least what two need. */
     public static Bounds of(Resources resources, long leaderCheckNs) {
       long heapBytes = resources.ofHeap(Limits.WATCH_RESPONSE_BYTES_HEAP_PART);
+      long twoStreamsBytes = 2 * Limits.WATCH_RESPONSE_BYTES;
+      long leastBytes = Math.min(2, resources.processors()) * twoStreamsBytes;
       return new Bounds(
           Limits.WATCH_RESPONSES,
           Limits.WATCH_RESPONSE_BYTES,
-          Math.max(16L << 20, heapBytes / resources.processors()),
+          Math.max(leastBytes, heapBytes) / resources.processors(),
           leaderCheckNs);
     }
   }

@@ -2,17 +2,15 @@ package io.mooring.net.http;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.OpenFiles;
 import io.mooring.base.Resources;
 import io.mooring.net.http2.ServerConnection;
 import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -135,14 +133,23 @@ public final class ClientConnections {
   }
 
   /**
-   * Begins to count and limit the connections to these ports. The operating system and the heap may
-   * permit fewer connections than the settings. Reads a file.
+   * Lowers the limit of the settings to what the operating system and the heap permit. Called
+   * before the client ports are bound, when all event loops have their descriptors.
+   *
+   * @param reservedFiles what parts of the member may open, beyond {@link Limits#RESERVED_FILES}
    */
-  public void limit(List<Integer> clientPorts, Resources resources) {
-    lowerTo(openFileLimit() - Limits.RESERVED_FILES, "the limit on open files (ulimit -n)");
+  public void limit(Resources resources, long reservedFiles) {
+    long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
+    lowerTo(
+        OpenFiles.LIMIT - ownFiles,
+        "the limit on open files (ulimit -n), of which the member needs " + ownFiles);
     lowerTo(
         resources.countInHeap(Limits.CONNECTIONS_HEAP_PART, CONNECTION_BYTES),
         "the size of the heap");
+  }
+
+  /** Counts and limits the connections to these ports from now on. */
+  public void guard(List<Integer> clientPorts) {
     ports = Set.copyOf(clientPorts);
   }
 
@@ -151,24 +158,6 @@ public final class ClientConnections {
       maxConnections = (int) Math.max(1, possible);
       LOG.info("at most {} client connections, because of {}", maxConnections, reason);
     }
-  }
-
-  /**
-   * Returns how many files and sockets the process may open. The management classes of the JVM know
-   * it on every system, but take a tenth of the time of a start to load.
-   */
-  private static int openFileLimit() {
-    try {
-      for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
-        if (line.startsWith("Max open files")) {
-          String soft = line.substring("Max open files".length()).strip().split(" ", 2)[0];
-          return soft.matches("[0-9]{1,9}") ? Integer.parseInt(soft) : Integer.MAX_VALUE;
-        }
-      }
-    } catch (IOException e) {
-      LOG.debug("the limit on open files is unknown", e);
-    }
-    return Integer.MAX_VALUE;
   }
 
   /** Whether all client ports accept connections: not during the start, nor once a stop begins. */

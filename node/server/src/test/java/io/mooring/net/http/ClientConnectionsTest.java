@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Limits;
-import io.mooring.base.Resources;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -31,7 +30,7 @@ class ClientConnectionsTest {
   @Test
   @Covers("O23")
   void aConnectionWithoutARequestEnds() {
-    connections.limit(List.of(0), Resources.PROCESS); // the port of addresses without ports
+    connections.guard(List.of(0)); // the port of addresses without ports
     EmbeddedChannel accepted =
         new EmbeddedChannel(new EmbeddedChannel(), DefaultChannelId.newInstance(), true, false);
     accepted.freezeTime();
