@@ -127,7 +127,7 @@ class OverviewIT {
 
       cluster.kill((next + 2) % 3);
       browser.awaitText("main", "Unavailable", "There is no leader, since ", "a leader needs 2");
-      browser.awaitText("main", "is unreachable", "--force-new-cluster");
+      browser.awaitText("main", "is unreachable", "mooring recover");
       assertThat(browser.text("main")).doesNotContain("member remove");
     }
   }

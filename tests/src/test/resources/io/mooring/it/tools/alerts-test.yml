@@ -176,7 +176,7 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringServiceUnavailable", alertstate="firing", severity="critical", job="mooring", registry_namespace="default", problem="vanished"}
             value: 1
-  - name: members differ for good, differed during a rollout, and hold silent instances
+  - name: members differ for good, differed during a rollout, lack a voter, and hold silent instances
     interval: 1m
     input_series:
       - series: mooring_danger{job="mooring", instance="a", danger="settings-differ"}
@@ -185,6 +185,8 @@ tests:
         values: 0x10 1x9
       - series: mooring_danger{job="mooring", instance="a", danger="plain-listener"}
         values: 0x20
+      - series: mooring_danger{job="mooring", instance="b", danger="low-tolerance"}
+        values: 1x20
       - series: mooring_health_checks_held{job="mooring", instance="a"}
         values: 0x14 20x5
     promql_expr_test:
@@ -192,6 +194,8 @@ tests:
         eval_time: 15m
         exp_samples:
           - labels: ALERTS{alertname="MooringDanger", alertstate="firing", severity="warning", job="mooring", instance="a", danger="settings-differ"}
+            value: 1
+          - labels: ALERTS{alertname="MooringDanger", alertstate="firing", severity="warning", job="mooring", instance="b", danger="low-tolerance"}
             value: 1
           - labels: ALERTS{alertname="MooringProbesHeld", alertstate="firing", severity="critical", job="mooring", instance="a"}
             value: 1

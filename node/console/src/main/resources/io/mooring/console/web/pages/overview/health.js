@@ -71,8 +71,8 @@ export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
         up < quorum
           ? html`This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${quorum}.
               Start the others, or repair the network between them. Until then writes, most reads and changes of
-              membership fail. Only if a majority is gone for good: stop all survivors, start the one with the highest
-              applied index with <code>--force-new-cluster</code>, and add new members. That may lose the latest writes.`
+              membership fail. Only if a majority is gone for good: stop all survivors, compare them with
+              <code>mooring recover</code>, and confirm it on the newest alone. That may lose the latest writes.`
           : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
     });
   }
@@ -145,8 +145,8 @@ function trouble(member, members, hasQuorum) {
   /** @type {(title: string, advice: unknown) => Finding[]} */
   const warn = (title, advice) => [{ tone: 'warn', title: `${nameOf(member)} ${title}`, advice }];
   if (!member.reachable) {
-    const replace = html`If its disk is lost, start it with an empty one: with <code>--initial-cluster-state auto</code> it
-      replaces itself. Otherwise run <code>mooring member remove ${member.id}</code> and add a new member.`;
+    const replace = html`If its disk is lost, start it with an empty one: with <code>--initial-cluster-state join</code>
+      or <code>auto</code> it replaces itself. Otherwise run <code>mooring member remove ${member.id}</code> and add a new member.`;
     return member.name
       ? warn(`is unreachable ${downSince(member, members)}`, html`Start it, or repair the network to it. ${hasQuorum ? replace : ''}`)
       : warn('was added, but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);
