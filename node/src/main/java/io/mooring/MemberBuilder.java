@@ -122,7 +122,8 @@ public final class MemberBuilder {
 
   /**
    * Sets {@code storage-engine}. By default a data directory keeps its engine, and a new one gets
-   * the first that is on the class path of {@code lmdb}, {@code memory} and any others.
+   * the first that is on the class path of {@code lmdb}, {@code memory} and any others. If the
+   * directory holds another engine than this one, the start converts its store.
    *
    * @param name {@code memory}, {@code lmdb}, {@code rocksdb}, or that of another engine on the
    *     class path

@@ -10,6 +10,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.log.FileStore;
 import io.mooring.log.LogConfig;
@@ -31,12 +32,15 @@ import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.MemberFolder;
 import io.mooring.member.datadir.Syncs;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.StartProbes;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.Recovery;
 import io.mooring.snapshot.EngineDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -86,11 +90,13 @@ public final class MemberStorage {
   }
 
   /**
-   * Opens directory, engine and log, and checks that they belong together.
+   * Opens directory, engine and log, and checks that they belong together. If the settings name
+   * another engine than the directory holds, the store is converted.
    *
    * @param discovery finds the other members at a first start, if the settings ask for it
    * @param probe asks other members at a first start
    * @param automatic takes the place of both with initial-cluster-state auto
+   * @param listenForProbes listens on the metrics URLs, during a conversion
    * @param files the thread that prepares segments of the log
    * @param fatal called when the engine fails in the background
    * @throws StartException names the file or setting that cannot be used; nothing is left open
@@ -101,12 +107,17 @@ public final class MemberStorage {
       UnaryOperator<NodeConfig> discovery,
       ClusterProbe probe,
       AutoBootstrap automatic,
+      Function<StartProbes, InternalListeners> listenForProbes,
       Loop files,
       FatalHandler fatal) {
     // Only a first start takes the identity from the settings; later the directory has it.
     FormatFile stored = MemberFolder.format(given.dataDir());
     EtcdDirectory.check(given, stored == null);
-    ConfiguredEngine configured = Engines.find().configure(given);
+    Engines engines = Engines.find();
+    ConfiguredEngine configured = engines.configure(given);
+    boolean converts = stored != null && !stored.engine().equals(configured.provider().name());
+    ConfiguredEngine held =
+        stored != null && converts ? engines.configureFormer(stored.engine(), given) : configured;
     Identity owner = stored == null ? null : stored.identity();
     NodeConfig config = owner == null ? discovery.apply(given) : given;
     Bootstrap bootstrap;
@@ -118,13 +129,19 @@ public final class MemberStorage {
     DataDirectory directory =
         DataDirectory.open(
             config.dataDir(),
-            configured.format(bootstrap.identity()),
+            held.format(bootstrap.identity()),
             config.disk().walDir(),
             Syncs.of(config.disk().syncs()));
     EngineEvents events = new EngineEvents(fatal);
     MvccEngine engine = null;
     SegmentLog log = null;
+    InternalListeners probes = null;
     try {
+      EngineConversion conversion = null;
+      if (converts) {
+        conversion = new EngineConversion(held.provider().name(), configured, host);
+        probes = listenForProbes.apply(new StartProbes("storage", conversion::progress));
+      }
       PinRegistry pins = new PinRegistry();
       LogConfig logConfig = logConfig(directory).withSegmentBytes(host.logSegmentBytes());
       FileStore logFiles =
@@ -133,7 +150,7 @@ public final class MemberStorage {
       directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
       long storeBytes = directory.engines().liveBytes();
       engine =
-          configured.open(
+          held.open(
               EngineConfig.of(
                   directory.engines().live(),
                   events,
@@ -143,6 +160,11 @@ public final class MemberStorage {
       log = openLog(directory, logFiles, logConfig, engine, files);
       Recovery.check(log, engine.state());
       RestoreCheck.check(config, log, engine);
+      if (conversion != null) {
+        MvccEngine old = engine;
+        engine = null; // the conversion closes it
+        engine = conversion.run(directory, old, events, pins);
+      }
       DirectoryRecords directories = new DirectoryRecords(directory, files);
       boolean forced = false;
       if (bootstrap.founding() != null) {
@@ -182,6 +204,10 @@ public final class MemberStorage {
     } catch (RuntimeException | LinkageError e) {
       close(log, engine, directory);
       throw e;
+    } finally {
+      if (probes != null) {
+        Futures.await(probes.close(), "closing the listeners for probes");
+      }
     }
   }
 

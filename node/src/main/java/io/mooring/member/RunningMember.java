@@ -21,6 +21,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.machine.Outcome;
@@ -45,6 +46,8 @@ import io.mooring.read.Readers;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.dns.LabelFile;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -170,6 +173,7 @@ public final class RunningMember implements AutoCloseable {
               ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
               new AutoBootstrap(
                   config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
+              probes -> listenForMonitors(loops.peer(), config, tls, probes),
               loops.files(),
               fatal);
       core = new MemberCore(config, host, fatal, loops, tls, storage);
@@ -215,13 +219,8 @@ public final class RunningMember implements AutoCloseable {
     ClientApi api =
         new ClientApi(core, background, readers, calls, logins, catalogue, dns, auditLog);
     InternalListeners metrics =
-        Futures.await(
-            InternalListeners.start(
-                background.loop(),
-                config.urls().listenMetrics(),
-                core.tls().clients(),
-                api.metricsHandler(background.loop())),
-            "listening for monitors");
+        listenForMonitors(
+            background.loop(), config, core.tls(), api.metricsHandler(background.loop()));
     closeLater("closing the metrics listeners", metrics::close);
 
     boolean withoutQuorum = hasRegistryListeners() && MissingQuorum.await(core);
@@ -250,6 +249,13 @@ public final class RunningMember implements AutoCloseable {
     }
     registry = api.registry().verticle();
     parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
+  }
+
+  private static InternalListeners listenForMonitors(
+      VertxLoop loop, NodeConfig config, MemberTls tls, Handler<HttpServerRequest> pages) {
+    return Futures.await(
+        InternalListeners.start(loop, config.urls().listenMetrics(), tls.clients(), pages),
+        "listening for monitors");
   }
 
   /** Without these, the client ports stay closed until there is a quorum, as in etcd. */

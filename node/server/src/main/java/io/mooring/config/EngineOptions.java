@@ -76,6 +76,12 @@ public record EngineOptions(List<Entry> entries, String origin) {
     return new Entry(engine, name, entry.group(3).strip(), part.printable());
   }
 
+  /** Returns the entries that name their engine. */
+  public EngineOptions named() {
+    return new EngineOptions(
+        entries.stream().filter(it -> !it.engine().isEmpty()).toList(), origin);
+  }
+
   /**
    * Checks all entries, also those for other engines, and returns the values for one engine.
    *

@@ -105,7 +105,7 @@ public final class FlagCatalogue {
         "storage-engine",
         Kind.TEXT,
         "lmdb",
-        "memory, lmdb, rocksdb or a plug-in; a data directory keeps its own");
+        "lmdb, rocksdb, memory or a plug-in; if it is set, the store of another engine is converted");
     honoured(
         "engine-option",
         Kind.PAIRS,

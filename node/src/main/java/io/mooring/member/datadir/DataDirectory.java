@@ -56,10 +56,10 @@ public final class DataDirectory implements AutoCloseable {
   private final Path root;
   private final DirectoryLock lock;
   private final Syncs syncs;
-  private final FormatFile format;
   private final EngineGenerations engines;
   private final boolean fresh;
   private final Path log;
+  private FormatFile format;
 
   private DataDirectory(
       Path root, DirectoryLock lock, FormatFile wanted, @Nullable Path walDir, Syncs syncs)
@@ -85,7 +85,8 @@ public final class DataDirectory implements AutoCloseable {
   /**
    * Locks and opens a directory, and creates it if it is absent.
    *
-   * @param wanted the format that a first start writes; later starts must use the same engine
+   * @param wanted the format that a first start writes; for a later one, its engine must be the
+   *     stored one
    * @throws StartException names the path and the remedy
    */
   public static DataDirectory open(Path path, FormatFile wanted) {
@@ -95,7 +96,8 @@ public final class DataDirectory implements AutoCloseable {
   /**
    * Locks and opens a directory, and creates it if it is absent.
    *
-   * @param wanted the format that a first start writes; later starts must use the same engine
+   * @param wanted the format that a first start writes; for a later one, its engine must be the
+   *     stored one
    * @param walDir the place of the log, see {@link LogDirectory}. Null to leave it where it is,
    *     which for a first start is inside the directory
    * @throws StartException names the path and the remedy
@@ -265,6 +267,18 @@ public final class DataDirectory implements AutoCloseable {
   /** The engine directories; {@code settle} must run before the live engine is opened. */
   public EngineGenerations engines() {
     return engines;
+  }
+
+  /**
+   * Makes the next engine generation, which is complete and durable, the live one, and records its
+   * other engine. The rename of member/FORMAT decides; {@link #seal} updates the copy.
+   */
+  public void switchEngine(ConfiguredEngine engine) throws IOException {
+    FormatFile converted = engine.format(format.identity());
+    engines.announceConversion(converted.engine());
+    converted.write(root.resolve(FormatFile.FILE), syncs);
+    format = converted;
+    engines.adopt();
   }
 
   /**

@@ -18,18 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine directories of one member. A snapshot from another member is loaded into a new one,
- * which replaces the live one when it is complete. Two small files make this safe against crashes:
+ * The engine directories of one member. A snapshot from another member, or the store converted to
+ * another engine, is loaded into a new one, which replaces the live one when it is complete. Two
+ * small files make this safe against crashes:
  *
  * <pre>
  *   CURRENT   "engine-1"                  the live one
- *   INSTALL   "engine-2 index=7 term=3"   complete and durable; becomes the live one when the log
- *                                         begins after that entry
+ *   INSTALL   "engine-2 index=7 term=3"   a snapshot, complete and durable; it is committed when
+ *                                         the log begins after that entry
+ *             "engine-2 engine=rocksdb"   a conversion, complete and durable; it is committed when
+ *                                         FORMAT names that engine
  *
  *   on disk                               a start goes on with
  *   engine-2, half loaded                 engine-1, and removes engine-2
  *   INSTALL names engine-2                engine-1, and removes INSTALL and engine-2
- *   the log begins after its entry        engine-2: CURRENT is written, the others are removed
+ *   it is committed                       engine-2: CURRENT is written, the others are removed
  *   CURRENT names engine-2                engine-2
  * </pre>
  */
@@ -39,7 +42,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   private static final Pattern NAME = Pattern.compile("engine-([0-9]{1,18})");
   private static final Pattern ANNOUNCED =
-      Pattern.compile("(engine-[0-9]{1,18}) index=([0-9]{1,19}) term=([0-9]{1,19})\\s*");
+      Pattern.compile("(engine-[0-9]{1,18}) (index=[0-9]{1,19} term=[0-9]{1,19}|engine=\\S+)\\s*");
 
   private final Path root;
   private final Path member;
@@ -51,8 +54,12 @@ public final class EngineGenerations implements EngineDirectories {
     void run(Path directory) throws IOException;
   }
 
-  /** An engine that is complete, and the last entry that its state contains. */
-  private record Announced(String name, EntryId last) {}
+  /**
+   * An engine that is complete.
+   *
+   * @param condition under which it is committed, as INSTALL has it
+   */
+  private record Announced(String name, String condition) {}
 
   public EngineGenerations(Path root) {
     this(root, Syncs.ON);
@@ -115,16 +122,12 @@ public final class EngineGenerations implements EngineDirectories {
   public void settle(EntryId logBeginning) throws IOException {
     Announced announced = announced();
     if (announced != null) {
-      if (announced.last.equals(logBeginning)) {
+      if (isCommitted(announced, logBeginning)) {
         if (!Files.isDirectory(member.resolve(announced.name))) {
           throw DataDirectory.refuse(
-              root,
-              "member/" + announced.name + " is missing, though the log begins after its state");
+              root, "member/" + announced.name + " is missing, though it has replaced the store");
         }
-        LOG.info(
-            "completing the installation of {}, with the state at {}",
-            announced.name,
-            announced.last);
+        LOG.info("completing the installation of {} ({})", announced.name, announced.condition);
         adopt();
       } else {
         Files.delete(member.resolve("INSTALL"));
@@ -138,6 +141,20 @@ public final class EngineGenerations implements EngineDirectories {
         remove(member.resolve(name));
       }
     }
+  }
+
+  private boolean isCommitted(Announced announced, EntryId logBeginning) {
+    FormatFile format = FormatFile.readIfValid(root, FormatFile.FILE);
+    return announced.condition.equals(logBeginsAfter(logBeginning))
+        || (format != null && announced.condition.equals(formatNames(format.engine())));
+  }
+
+  private static String logBeginsAfter(EntryId last) {
+    return "index=" + last.index() + " term=" + last.term();
+  }
+
+  private static String formatNames(String engine) {
+    return "engine=" + engine;
   }
 
   @Override
@@ -161,6 +178,15 @@ public final class EngineGenerations implements EngineDirectories {
 
   @Override
   public void announce(EntryId last) throws IOException {
+    announceNext(logBeginsAfter(last));
+  }
+
+  /** Durably records that the next engine holds the whole live store, converted to an engine. */
+  void announceConversion(String engine) throws IOException {
+    announceNext(formatNames(engine));
+  }
+
+  private void announceNext(String condition) throws IOException {
     String live = current();
     String next =
         names().stream()
@@ -168,7 +194,7 @@ public final class EngineGenerations implements EngineDirectories {
             .filter(name -> number(name) > number(live))
             .orElseThrow(() -> new IOException("no engine was prepared beside " + live));
     sync.run(member.resolve(next)); // see syncLive
-    write("INSTALL", next + " index=" + last.index() + " term=" + last.term() + "\n");
+    write("INSTALL", next + " " + condition + "\n");
   }
 
   @Override
@@ -214,8 +240,7 @@ public final class EngineGenerations implements EngineDirectories {
     if (!line.matches()) {
       throw DataDirectory.refuse(root, "member/INSTALL is damaged");
     }
-    EntryId last = new EntryId(Long.parseLong(line.group(2)), Long.parseLong(line.group(3)));
-    return new Announced(line.group(1), last);
+    return new Announced(line.group(1), line.group(2));
   }
 
   private List<String> names() throws IOException {

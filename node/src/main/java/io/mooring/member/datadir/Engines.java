@@ -97,6 +97,24 @@ public final class Engines {
     return new ConfiguredEngine(provider, options, config.disk().syncs());
   }
 
+  /**
+   * Returns the engine that reads a store for its conversion. It gets only the options with its
+   * name before a dot: the others are meant for the engine of the start.
+   *
+   * @throws StartException if it is not installed
+   */
+  public ConfiguredEngine configureFormer(String name, NodeConfig config) {
+    EngineProvider provider = byName.get(name);
+    if (provider == null) {
+      throw new StartException(
+          ("storage-engine: converting the store to %s needs its present engine %s, which is not"
+                  + " installed; add its jar to the plug-ins or to the class path for this start")
+              .formatted(config.engine(), name));
+    }
+    Map<String, String> options = config.disk().engineOptions().named().valuesFor(provider, byName);
+    return new ConfiguredEngine(provider, options, config.disk().syncs());
+  }
+
   /** Returns the jar or directory from which a class comes; failing that, its name. */
   public static String origin(Class<?> type) {
     CodeSource source = type.getProtectionDomain().getCodeSource();

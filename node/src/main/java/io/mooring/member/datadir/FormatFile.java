@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param engine name of the storage engine
  * @param engineFormat version of the engine's files
  * @param identity cluster and member
- * @param writtenBy release of Mooring that has created the directory
+ * @param writtenBy release of Mooring that has created the directory, or converted its store
  */
 public record FormatFile(
     int format, String engine, int engineFormat, Identity identity, String writtenBy) {
@@ -106,11 +106,11 @@ public record FormatFile(
           "format %d written by Mooring %s, this is Mooring %s, which reads up to format %d"
               .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
     }
-    if (!engine.equals(wanted.engine)) {
+    if (!engine.equals(wanted.engine)) { // another process has converted it since FORMAT was read
       throw DataDirectory.refuse(
           root,
-          "written by engine %s, this start asks for %s; leave out storage-engine, or set it to %s"
-              .formatted(engine, wanted.engine, engine));
+          "written by engine %s, but this process asks for %s; try again"
+              .formatted(engine, wanted.engine));
     }
     if (engineFormat > wanted.engineFormat) {
       throw DataDirectory.refuse(

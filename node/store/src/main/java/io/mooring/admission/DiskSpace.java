@@ -118,6 +118,16 @@ public final class DiskSpace {
       File file = directory.toFile();
       return new Disk(file.getUsableSpace(), file.getTotalSpace());
     }
+
+    /** The free space with which this disk, if it holds an engine, does not count as full. */
+    public long marginBytes() {
+      return withHysteresis(floorBytes(this, ENGINE_FLOOR_BYTES));
+    }
+
+    /** Returns {@link #freeBytes}, or {@link Long#MAX_VALUE} if the sizes are unknown. */
+    public long knownFreeBytes() {
+      return totalBytes == 0 ? Long.MAX_VALUE : freeBytes;
+    }
   }
 
   /**
@@ -163,7 +173,7 @@ public final class DiskSpace {
 
   /** The free space with which the engine's disk does not count as full. Blocks. */
   public long marginBytes() {
-    return withHysteresis(floorBytes(storage.engineDisk(), ENGINE_FLOOR_BYTES));
+    return storage.engineDisk().marginBytes();
   }
 
   /** Free bytes of the fuller disk; {@link Long#MAX_VALUE} when they are unknown. Any thread. */
@@ -205,9 +215,9 @@ public final class DiskSpace {
             || isShort(log, 0, logFloorBytes(engine, log))
             || storage.logLacksSpace();
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
-    Disk fuller = knownFreeBytes(engine) <= knownFreeBytes(log) ? engine : log;
+    Disk fuller = engine.knownFreeBytes() <= log.knownFreeBytes() ? engine : log;
     totalBytes = fuller.totalBytes;
-    freeBytes = knownFreeBytes(fuller);
+    freeBytes = fuller.knownFreeBytes();
     boolean lacksSpace =
         nearlyFull && !replacing && !storage.isReplacingState() && !storage.isLearner();
     capacity.measured(
@@ -232,7 +242,7 @@ public final class DiskSpace {
       checksToRelease = RELEASE_CHECKS;
     } else if (--checksToRelease == 0) {
       checksToRelease = RELEASE_CHECKS;
-      release(knownFreeBytes(engine));
+      release(engine.knownFreeBytes());
     }
   }
 
@@ -292,9 +302,5 @@ public final class DiskSpace {
   /** A disk is full until a quarter more than its floor is free, or the alarm would come and go. */
   private static long withHysteresis(long floorBytes) {
     return floorBytes / 4 * 5;
-  }
-
-  private static long knownFreeBytes(Disk disk) {
-    return disk.totalBytes == 0 ? Long.MAX_VALUE : disk.freeBytes;
   }
 }

@@ -9,13 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether the disk can hold a received snapshot beside the live engine. A member that lacks
- * the space stays behind and lets the others go on. It must neither fill its disk, nor install a
- * state with which it would raise the alarm NOSPACE. So a load leaves
- *
- * <ul>
- *   <li>a part of the margin free at all times, for the log;
- *   <li>the whole margin free once the live engine is deleted.
- * </ul>
+ * the space, as {@link StandbySpace} counts it, stays behind and lets the others go on.
  *
  * <p>The sender knows only the size of keys and values, and an engine may need several times that.
  * A load that runs out of space shows how much is too little. Further snapshots are refused at
@@ -32,15 +26,10 @@ final class SnapshotSpace {
   /** By this factor the space must have grown, or the state shrunk, for an earlier attempt. */
   private static final double RETRY_FACTOR = 1.125;
 
-  /** This part of the margin stays free during a load. */
-  private static final int RESERVE_PART = 5;
-
   private static final long MEBIBYTE = 1L << 20;
 
   private final Loop work;
-  private final EngineDirectories directories;
-  private final LongSupplier liveBytes;
-  private final LongSupplier marginBytes;
+  private final StandbySpace space;
 
   /** Space for each byte of keys and values when the current load began. */
   private double admittedRatio;
@@ -59,9 +48,7 @@ final class SnapshotSpace {
   SnapshotSpace(
       Loop work, EngineDirectories directories, LongSupplier liveBytes, LongSupplier marginBytes) {
     this.work = work;
-    this.directories = directories;
-    this.liveBytes = liveBytes;
-    this.marginBytes = marginBytes;
+    this.space = new StandbySpace(directories::freeBytes, liveBytes, marginBytes);
   }
 
   /**
@@ -71,7 +58,7 @@ final class SnapshotSpace {
    * @throws IOException when it cannot fit
    */
   void admit(long leastBytes) throws IOException {
-    long usableBytes = usableBytes();
+    long usableBytes = space.usableBytes();
     boolean failedLately = work.nowNs() - failedNs < RETRY_NS;
     double ratio = Math.max(1, failedLately ? failedRatio * RETRY_FACTOR : 0);
     long neededBytes = (long) (ratio * Math.max(1, leastBytes));
@@ -88,8 +75,7 @@ final class SnapshotSpace {
    * @throws IOException when the load must be given up
    */
   void check(MvccEngine loading, boolean durable) throws IOException {
-    long leftBytes = durable ? aboveMarginBytes(directories.freeBytes()) : usableBytes();
-    if (leftBytes < loading.stats().diskGrowthBytes()) {
+    if (!space.holds(loading, durable)) {
       throw exhausted("it does not fit beside this member's own state");
     }
   }
@@ -103,19 +89,7 @@ final class SnapshotSpace {
 
   /** Whether the disk counts as full for as long as it holds a replaced engine. */
   boolean isShort(MvccEngine live) throws IOException {
-    return directories.freeBytes() - live.stats().diskGrowthBytes() < marginBytes.getAsLong();
-  }
-
-  private long usableBytes() throws IOException {
-    long freeBytes = directories.freeBytes();
-    long reserveBytes = marginBytes.getAsLong() / RESERVE_PART;
-    return Math.min(freeBytes - reserveBytes, aboveMarginBytes(freeBytes));
-  }
-
-  /** What is free above the margin once the live engine is deleted. */
-  private long aboveMarginBytes(long freeBytes) {
-    long bytes = freeBytes - marginBytes.getAsLong();
-    return bytes + Math.min(liveBytes.getAsLong(), Long.MAX_VALUE - Math.max(0, bytes));
+    return space.isShort(live);
   }
 
   private static long mebibytes(long bytes) {

@@ -156,7 +156,7 @@ class BadStartIT {
   }
 
   @Test
-  @Covers({"B67", "B73", "B88", "S18", "S21", "F20"})
+  @Covers({"B67", "B88", "S18", "S21", "F20"})
   void refusesDirectoriesOfOtherMembers() throws IOException {
     ResponseHeader used = use(data());
     // As in etcd, settings for the first start of a cluster are ignored on later starts.
@@ -164,9 +164,6 @@ class BadStartIT {
     assertThat(again.getClusterId()).isEqualTo(used.getClusterId());
     assertThat(again.getMemberId()).isEqualTo(used.getMemberId());
     assertThat(again.getRevision()).isEqualTo(used.getRevision() + 1);
-
-    assertRefused(
-        1, with("--storage-engine=memory"), "data-dir: " + data(), "engine lmdb", "for memory");
 
     Path format = data().resolve("FORMAT");
     String text = Files.readString(format);

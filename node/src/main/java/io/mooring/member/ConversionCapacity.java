@@ -1,0 +1,118 @@
+package io.mooring.member;
+
+import io.mooring.admission.DiskSpace;
+import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.snapshot.StandbySpace;
+import java.io.IOException;
+import java.util.function.Supplier;
+
+/**
+ * Decides whether disk and heap suffice for an {@link EngineConversion}. It estimates before
+ * anything is written. An engine may need more than that, so the load is measured, too.
+ *
+ * <p>All methods block, and refuse with an {@link IOException} that has the figures.
+ */
+final class ConversionCapacity {
+
+  /** A disk engine has a key in its history and in its index; one on the heap keeps two files. */
+  private static final int DISK_FACTOR = 2;
+
+  /** What objects and trees add to a record of the transfer format. */
+  private static final int RECORD_HEAP_BYTES = 96;
+
+  private static final long MEBIBYTE = 1L << 20;
+
+  /** The heap that a refusal recommends is a multiple of this, and at most the limit. */
+  private static final long HEAP_STEP_BYTES = 64 * MEBIBYTE;
+
+  private static final long MAX_HEAP_BYTES = 1L << 40;
+
+  private final EngineProvider target;
+  private final long heapBytes;
+  private final StandbySpace space;
+
+  /**
+   * Prepares the checks.
+   *
+   * @param heapBytes the heap that the whole member may use
+   * @param disk measures the disk that holds both stores
+   * @param oldStoreBytes size of the files that are deleted after the conversion
+   */
+  ConversionCapacity(
+      EngineProvider target, long heapBytes, Supplier<DiskSpace.Disk> disk, long oldStoreBytes) {
+    this.target = target;
+    this.heapBytes = heapBytes;
+    this.space =
+        new StandbySpace(
+            () -> disk.get().knownFreeBytes(), () -> oldStoreBytes, () -> disk.get().marginBytes());
+  }
+
+  /** Checks a store by the size of its stream in the transfer format. */
+  void admit(long streamBytes, long records) throws IOException {
+    long storeHeapBytes = streamBytes + records * RECORD_HEAP_BYTES;
+    if (exceedsQuota(storeHeapBytes, heapBytes)) {
+      throw heapTooSmall(storeHeapBytes);
+    }
+    if (space.usableBytes() < DISK_FACTOR * streamBytes) {
+      throw diskTooFull(DISK_FACTOR * streamBytes, 0);
+    }
+  }
+
+  /**
+   * Checks a load in progress.
+   *
+   * @param loadedShare how much of the store the engine has, above 0 and up to 1
+   * @param durable whether it has written all of the store
+   */
+  void check(MvccEngine loading, double loadedShare, boolean durable) throws IOException {
+    long usedHeapBytes = loading.stats().heapBytes();
+    if (exceedsQuota(usedHeapBytes, heapBytes)) {
+      throw heapTooSmall((long) (usedHeapBytes / loadedShare));
+    }
+    if (!space.holds(loading, durable)) {
+      long writtenBytes = loading.stats().diskBytes();
+      long loadedBytes = writtenBytes + Math.max(0, loading.stats().diskGrowthBytes());
+      throw diskTooFull((long) (loadedBytes / loadedShare), writtenBytes);
+    }
+  }
+
+  /** Only an engine that keeps its store on the heap has a default quota. */
+  private boolean exceedsQuota(long storeHeapBytes, long memberHeapBytes) {
+    long quotaBytes = target.defaultQuotaBytes(memberHeapBytes);
+    return quotaBytes > 0 && storeHeapBytes > quotaBytes;
+  }
+
+  private IOException heapTooSmall(long storeHeapBytes) {
+    long neededBytes = HEAP_STEP_BYTES;
+    while (neededBytes < MAX_HEAP_BYTES && exceedsQuota(storeHeapBytes, neededBytes)) {
+      neededBytes += HEAP_STEP_BYTES;
+    }
+    return new IOException(
+        ("the store needs about %d MiB of heap, and %s may use %d MiB of this member's %d MiB;"
+                + " give the member at least %d MiB (-Xmx), or compact the history first")
+            .formatted(
+                mebibytes(storeHeapBytes),
+                target.name(),
+                target.defaultQuotaBytes(heapBytes) / MEBIBYTE,
+                heapBytes / MEBIBYTE,
+                neededBytes / MEBIBYTE));
+  }
+
+  private IOException diskTooFull(long storeBytes, long writtenBytes) throws IOException {
+    long freeBytes = space.disk().freeBytes() + writtenBytes;
+    long usableBytes = space.usableBytes() + writtenBytes;
+    return new IOException(
+        ("the new store needs about %d MiB of disk beside the old one, and %d MiB of the %d MiB"
+                + " that are free can be used; free %d MiB more, or compact the history first")
+            .formatted(
+                mebibytes(storeBytes),
+                Math.max(0, usableBytes) / MEBIBYTE,
+                freeBytes / MEBIBYTE,
+                mebibytes(storeBytes - usableBytes)));
+  }
+
+  private static long mebibytes(long bytes) {
+    return (bytes + MEBIBYTE - 1) / MEBIBYTE;
+  }
+}
