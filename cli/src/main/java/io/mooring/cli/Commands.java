@@ -38,9 +38,13 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "mooring",
     customSynopsis = {"mooring [start] [flags]", "       mooring COMMAND ..."},
-    description =
-        "Without a command, or with start, this starts one member of a strongly consistent"
-            + " key-value store that speaks etcd's v3 API.",
+    description = {
+      "A strongly consistent, replicated key-value store with etcd's v3 API, built for service"
+          + " registries. Vert.x event loops run the protocol, Raft and lease expiry. The storage"
+          + " engine is LMDB, RocksDB or memory: --storage-engine chooses it, and bench compares them.",
+      "",
+      "Without a command, or with start, this starts one member."
+    },
     footer = "mooring help COMMAND explains a command, and mooring --help the flags of a member.")
 public final class Commands {
 

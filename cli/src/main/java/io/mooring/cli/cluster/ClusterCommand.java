@@ -48,7 +48,11 @@ public final class ClusterCommand {
   @CommandLine.Command(
       name = "start",
       customSynopsis = "mooring cluster start [OPTIONS] [-- FLAGS]",
-      description = "Starts every member that does not run, and waits for a leader.")
+      description = {
+        "Starts every member that does not run, and waits for a leader.",
+        "",
+        "Without --storage-engine, new members get the server's default, and others keep theirs."
+      })
   static final class Start extends Action {
 
     @Mixin private ClusterOptions options = new ClusterOptions();
@@ -68,17 +72,28 @@ public final class ClusterCommand {
       return 0;
     }
 
-    /** A cluster keeps its members and ports. Its flags may be replaced while it is stopped. */
+    /** A cluster keeps its members and ports. What is stopped may get other flags and engines. */
     private LocalCluster continued(LocalCluster existing, List<String> flags) {
-      String difference = options.difference(existing);
-      if (difference != null) {
-        throw new StartException(
-            "cluster: %s holds one %s; stop it and delete that directory for another"
-                .formatted(directory(), difference));
+      refuseDifference(options, existing);
+      LocalCluster cluster = existing;
+      if (options.changesFlagsOf(existing)) {
+        refuseWhileRunning(existing, flags);
+        cluster = existing.withFlags(flags);
       }
-      if (flags.isEmpty() || flags.equals(existing.flags())) {
-        return existing;
+      for (LocalMember member : existing.members()) {
+        String engine = options.engineOf(member);
+        if (!engine.equals(member.engine()) && MemberHandle.find(member) != null) {
+          String restart = "restart %d --storage-engine %s".formatted(member.number(), engine);
+          throw new StartException(
+              "cluster: %s runs with %s; change that with: %s"
+                  .formatted(member.name(), member.engine(), existing.control(restart)));
+        }
+        cluster = cluster.withEngine(member.number(), engine);
       }
+      return cluster;
+    }
+
+    private static void refuseWhileRunning(LocalCluster existing, List<String> flags) {
       if (!existing.running().isEmpty()) {
         throw new StartException(
             "cluster: the members run with the flags (%s), not (%s); first run: %s"
@@ -87,36 +102,75 @@ public final class ClusterCommand {
                     String.join(" ", flags),
                     existing.control("stop")));
       }
-      return existing.withFlags(flags);
+    }
+  }
+
+  private static void refuseDifference(ClusterOptions options, LocalCluster existing) {
+    String difference = options.difference(existing);
+    if (difference != null) {
+      throw new StartException(
+          "cluster: %s holds one %s; stop it and delete that directory for another"
+              .formatted(existing.directory(), difference));
     }
   }
 
   /** A command for a cluster that exists. Scripts may pass it what they pass to start. */
   abstract static class OnExisting extends Action {
 
-    @Option(
-        names = {"--nodes", "--storage-engine", "--port-offset"},
-        hidden = true)
-    String ignored = "";
+    final ClusterOptions options = new ClusterOptions();
 
     @Parameters(index = "0..*", hidden = true)
     private List<String> arguments = new ArrayList<>();
 
+    @Option(names = "--nodes", hidden = true)
+    void nodes(String text) {
+      options.nodes(text);
+    }
+
+    @Option(names = "--port-offset", hidden = true)
+    void portOffset(String text) {
+      options.portOffset(text);
+    }
+
     @Override
     public List<String> takeServerFlags(List<String> words) {
-      return new ClusterOptions().takeServerFlags(words);
+      return options.takeServerFlags(words);
+    }
+
+    LocalCluster load(int expectedArguments) {
+      ClusterOptions.refuseExtra(arguments, expectedArguments);
+      return LocalCluster.load(directory());
+    }
+  }
+
+  /** A command that starts no member. It names the options that do not describe the cluster. */
+  abstract static class WithoutStart extends OnExisting {
+
+    @Option(names = "--storage-engine", hidden = true)
+    void engines(String text) {
+      options.engines(text);
     }
 
     ClusterControl control(int expectedArguments, Invocation invocation) {
-      ClusterOptions.refuseExtra(arguments, expectedArguments);
-      return new ClusterControl(LocalCluster.load(directory()), invocation);
+      LocalCluster cluster = load(expectedArguments);
+      String difference = options.difference(cluster);
+      if (difference != null) {
+        invocation.noteIgnored("--nodes or --port-offset", "this is a cluster " + difference);
+      }
+      if (cluster.members().stream().anyMatch(it -> !options.engineOf(it).equals(it.engine()))) {
+        invocation.noteIgnored("--storage-engine", "only start and restart change an engine");
+      }
+      if (options.changesFlagsOf(cluster)) {
+        invocation.noteIgnored("what follows --", "only start changes the flags");
+      }
+      return new ClusterControl(cluster, invocation);
     }
   }
 
   @CommandLine.Command(
       name = "status",
       description = "Prints the state of each member; exits with 1 when one does not run.")
-  static final class Status extends OnExisting {
+  static final class Status extends WithoutStart {
     @Override
     public int run(Invocation invocation) {
       return control(0, invocation).status() ? 0 : 1;
@@ -126,7 +180,7 @@ public final class ClusterCommand {
   @CommandLine.Command(
       name = "stop",
       description = "Stops all members. Their data stays, and start goes on with it.")
-  static final class Stop extends OnExisting {
+  static final class Stop extends WithoutStart {
     @Override
     public int run(Invocation invocation) {
       control(0, invocation).stop();
@@ -134,8 +188,8 @@ public final class ClusterCommand {
     }
   }
 
-  /** A command for one member. */
-  abstract static class OnMember extends OnExisting {
+  /** The argument of a command for one member. A mixin of picocli. */
+  static final class MemberArgument {
 
     int number;
 
@@ -146,19 +200,43 @@ public final class ClusterCommand {
   }
 
   @CommandLine.Command(name = "kill", description = "Kills member N, as a power cut would.")
-  static final class Kill extends OnMember {
+  static final class Kill extends WithoutStart {
+
+    @Mixin private MemberArgument member = new MemberArgument();
+
     @Override
     public int run(Invocation invocation) {
-      control(1, invocation).kill(number);
+      control(1, invocation).kill(member.number);
       return 0;
     }
   }
 
   @CommandLine.Command(name = "restart", description = "Stops member N if it runs, and starts it.")
-  static final class Restart extends OnMember {
+  static final class Restart extends OnExisting {
+
+    @Mixin private MemberArgument member = new MemberArgument();
+
+    @Option(
+        names = "--storage-engine",
+        order = 1,
+        paramLabel = "ENGINE",
+        description = "converts the member's store to this engine")
+    void engines(String text) {
+      options.engines(text);
+    }
+
     @Override
     public int run(Invocation invocation) {
-      control(1, invocation).restart(number);
+      LocalCluster saved = load(1);
+      refuseDifference(options, saved);
+      if (options.changesFlagsOf(saved)) {
+        throw new StartException(
+            "cluster: all members have the same flags; to change them, run %s and then %s -- FLAGS"
+                .formatted(saved.control("stop"), saved.control("start")));
+      }
+      int number = member.number;
+      LocalCluster cluster = saved.withEngine(number, options.engineOf(saved.member(number)));
+      new ClusterControl(cluster, invocation).restart(number, saved);
       return 0;
     }
   }

@@ -119,7 +119,7 @@ final class ClusterControl {
   }
 
   void kill(int number) {
-    LocalMember member = member(number);
+    LocalMember member = cluster.member(number);
     ProcessHandle process = MemberHandle.find(member);
     if (process == null) {
       throw new StartException("cluster: " + member.name() + " does not run");
@@ -133,21 +133,34 @@ final class ClusterControl {
             : "No majority runs, so writes and reads fail until: " + cluster.control("start"));
   }
 
-  void restart(int number) {
-    LocalMember member = member(number);
+  /**
+   * Saves the cluster, and restarts a member.
+   *
+   * @param saved what the directory holds so far, and again if the member refuses to start
+   */
+  void restart(int number, LocalCluster saved) {
+    LocalMember member = cluster.member(number);
     ProcessHandle process = MemberHandle.find(member);
     if (process != null) {
       process.destroy();
       awaitExit(process);
     }
     MemberConfigs.of(cluster, environment).checkPorts(member);
+    cluster.save();
     launch(member);
     if (!cluster.hasMajority()) {
       throw new StartException(
           "cluster: %s is started, but no majority runs to elect a leader; start the others: %s"
               .formatted(member.name(), cluster.control("start")));
     }
-    awaitReady(List.of(member));
+    try {
+      awaitReady(List.of(member));
+    } catch (StartException e) {
+      if (MemberHandle.find(member) == null) {
+        saved.save();
+      }
+      throw e;
+    }
     show();
   }
 
@@ -164,14 +177,6 @@ final class ClusterControl {
     } catch (IOException e) {
       throw new StartException("cluster: the start has failed, and " + path + " remains: " + e);
     }
-  }
-
-  private LocalMember member(int number) {
-    if (number > cluster.engines().size()) {
-      throw new StartException(
-          "cluster: no member %d: there are %d".formatted(number, cluster.engines().size()));
-    }
-    return cluster.member(number);
   }
 
   private static void stop(List<ProcessHandle> processes) {

@@ -9,9 +9,9 @@ import io.mooring.config.Flag;
 import io.mooring.config.FlagCatalogue;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -53,8 +53,7 @@ final class ClusterOptions {
       order = 2,
       paramLabel = "ENGINE,...",
       description =
-          "one engine for all members, or one for each: memory,lmdb,rocksdb starts three members"
-              + " [the server's default]")
+          "one engine for all members, or one for each: memory,lmdb,rocksdb starts three members")
   void engines(String text) {
     Set<String> known = Program.engineNames();
     engines = List.of(text.split(",", -1));
@@ -84,9 +83,35 @@ final class ClusterOptions {
 
   /** Returns the cluster that the options describe, with defaults for what they leave open. */
   LocalCluster cluster(Path directory) {
+    return cluster(directory, List.of(defaultEngine()));
+  }
+
+  /**
+   * Returns the cluster that the options describe.
+   *
+   * @param defaultEngines the members take these in turn, unless the options name engines
+   */
+  LocalCluster cluster(Path directory, List<String> defaultEngines) {
     refuseExtra(arguments, 0);
-    return new LocalCluster(
-        directory, engineOfEachMember(), portOffset == null ? 0 : portOffset, flags);
+    int size = givenSize() == 0 ? NODES : givenSize();
+    List<String> inTurn = namesEngines() ? engines : defaultEngines;
+    List<String> ofEachMember =
+        IntStream.range(0, size).mapToObj(i -> inTurn.get(i % inTurn.size())).toList();
+    return new LocalCluster(directory, ofEachMember, portOffset == null ? 0 : portOffset, flags);
+  }
+
+  boolean namesEngines() {
+    return !engines.isEmpty();
+  }
+
+  /** Returns the engine that the options name for a member, or else the one that it has. */
+  String engineOf(LocalMember member) {
+    return namesEngines() ? engines.get((member.number() - 1) % engines.size()) : member.engine();
+  }
+
+  /** Whether there are flags after {@code --}, and other ones than a cluster has. */
+  boolean changesFlagsOf(LocalCluster existing) {
+    return !flags.isEmpty() && !flags.equals(existing.flags());
   }
 
   /** An extra word has exit code 1, as for the server; picocli's own refusal would have 2. */
@@ -97,16 +122,16 @@ final class ClusterOptions {
     }
   }
 
-  private List<String> engineOfEachMember() {
-    int size = nodes != 0 ? nodes : engines.size() > 1 ? engines.size() : NODES;
+  /** Returns the number of members that the options ask for; 0 if they leave it open. */
+  private int givenSize() {
     if (engines.size() <= 1) {
-      return Collections.nCopies(size, engines.isEmpty() ? defaultEngine() : engines.get(0));
+      return nodes;
     }
-    if (engines.size() != size) {
+    if (nodes != 0 && engines.size() != nodes) {
       throw UsageException.invalid(
-          "storage-engine: " + engines.size() + " engines for " + size + " members");
+          "storage-engine: " + engines.size() + " engines for " + nodes + " members");
     }
-    return engines;
+    return engines.size();
   }
 
   private static String defaultEngine() {
@@ -114,10 +139,9 @@ final class ClusterOptions {
     return Check.present(flag, "no flag storage-engine").defaultValue();
   }
 
-  /** Describes how a cluster differs from the options before {@code --}; null if it does not. */
+  /** Describes how a cluster differs in size or ports, which never change; null if it does not. */
   @Nullable String difference(LocalCluster existing) {
-    boolean hasEngines = nodes != 0 || !engines.isEmpty();
-    if (hasEngines && !existing.engines().equals(engineOfEachMember())) {
+    if (givenSize() != 0 && givenSize() != existing.engines().size()) {
       return "of %d members (%s)"
           .formatted(existing.engines().size(), String.join(",", existing.engines()));
     }

@@ -1,5 +1,8 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.StartException;
 import io.mooring.base.TemporaryDirectory;
 import io.mooring.cli.process.Logging;
@@ -8,9 +11,12 @@ import io.mooring.config.NodeConfig;
 import io.mooring.console.ConsoleUrl;
 import io.mooring.member.FatalReason;
 import io.mooring.member.RunningMember;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.Engines;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +35,7 @@ import org.slf4j.LoggerFactory;
 final class Demo implements AutoCloseable {
 
   private static final long LIMIT_SECONDS = 60;
+  private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
 
   private final TemporaryDirectory directory;
   private final LocalCluster cluster;
@@ -50,26 +57,19 @@ final class Demo implements AutoCloseable {
    * @throws StartException when a member cannot start; nothing is left open
    */
   static Demo start(ClusterOptions options, PrintStream out) {
-    LocalCluster wanted = options.cluster(Path.of(""));
     TemporaryDirectory directory = temporary();
-    LocalCluster cluster =
-        new LocalCluster(
-            directory.path(),
-            wanted.engines(),
-            wanted.portOffset(),
-            Stream.concat(
-                    Stream.of(
-                        "--log-level=error",
-                        "--preset=registry",
-                        "--auto-compaction-retention=10m",
-                        Databases.FLAG),
-                    wanted.flags().stream())
-                .toList());
+    LocalCluster cluster;
     MemberConfigs configs;
     try {
+      cluster = cluster(options, directory.path(), ENGINES);
       configs = MemberConfigs.of(cluster, Map.of());
-      // Before Vert.x exists, which logs.
+      // Before Vert.x and the engines exist, which log.
       configs.all().forEach(config -> Logging.install(config.logs()));
+      if (!options.namesEngines()) {
+        List<String> usable = usableEngines(directory.path());
+        cluster = cluster(options, directory.path(), usable);
+        configs = MemberConfigs.of(cluster, Map.of());
+      }
       cluster.members().forEach(configs::checkPorts);
     } catch (RuntimeException e) {
       delete(directory);
@@ -83,6 +83,36 @@ final class Demo implements AutoCloseable {
       demo.close();
       throw e;
     }
+  }
+
+  private static LocalCluster cluster(
+      ClusterOptions options, Path directory, List<String> engines) {
+    LocalCluster wanted = options.cluster(directory, engines);
+    Stream<String> own =
+        Stream.of(
+            "--log-level=error",
+            "--preset=registry",
+            "--auto-compaction-retention=10m",
+            Databases.FLAG);
+    return wanted.withFlags(Stream.concat(own, wanted.flags().stream()).toList());
+  }
+
+  /** Returns the engines that can open a store here. Two of them need native code. */
+  private static List<String> usableEngines(Path directory) {
+    List<String> usable = new ArrayList<>();
+    for (String name : ENGINES) {
+      try (TemporaryDirectory store = TemporaryDirectory.create(directory, name)) {
+        new ConfiguredEngine(Engines.find().provider(name), Map.of(), false)
+            .open(EngineConfig.of(store.path(), failure -> {}, new PinRegistry()))
+            .close();
+        usable.add(name);
+      } catch (EngineException e) {
+        LoggerFactory.getLogger(Demo.class).info("going on without {}: {}", name, e.getMessage());
+      } catch (IOException e) {
+        throw new StartException("demo: " + directory + ": " + e.getMessage());
+      }
+    }
+    return usable;
   }
 
   /** Stops the cluster and deletes its data. Blocks. */
@@ -106,7 +136,9 @@ final class Demo implements AutoCloseable {
       throw firstFailure.join();
     }
     services.start();
-    out.println("A cluster of " + nodes.size() + ", inside this process, with a registry in use:");
+    out.printf(
+        "A cluster of %d (%s), inside this process, with a registry in use:%n",
+        nodes.size(), String.join(", ", cluster.engines()));
     out.println();
     ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Its console: %s%n%n", url));
     configs.dnsAddresses().ifPresent(addresses -> out.printf("Its DNS: %s%n%n", addresses));

@@ -1,6 +1,7 @@
 package io.mooring.cli.cluster;
 
 import io.mooring.base.StartException;
+import io.mooring.config.CommandLineParser;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
@@ -41,8 +42,16 @@ public record LocalCluster(
     return IntStream.rangeClosed(1, engines.size()).mapToObj(this::member).toList();
   }
 
-  /** Returns the member with a number, from 1. */
+  /**
+   * Returns the member with a number, from 1.
+   *
+   * @throws StartException if there is none
+   */
   LocalMember member(int number) {
+    if (number > engines.size()) {
+      throw new StartException(
+          "cluster: no member %d: there are %d".formatted(number, engines.size()));
+    }
     return new LocalMember(number, portOffset, engines.get(number - 1), directory);
   }
 
@@ -173,6 +182,24 @@ public record LocalCluster(
   /** Returns this cluster with other flags. */
   LocalCluster withFlags(List<String> other) {
     return new LocalCluster(directory, engines, portOffset, other);
+  }
+
+  /**
+   * Returns this cluster with an engine for one member, which converts its store at its next start.
+   *
+   * @throws StartException if a flag for all members would override another engine
+   */
+  LocalCluster withEngine(int number, String engine) {
+    String forAll =
+        CommandLineParser.parse(flags.toArray(String[]::new)).flags().get("storage-engine");
+    if (forAll != null && !forAll.equals(engine) && !member(number).engine().equals(engine)) {
+      throw new StartException(
+          "cluster: all members have the flag --storage-engine %s; replace the flags with: %s"
+              .formatted(forAll, control("start") + " -- FLAGS"));
+    }
+    List<String> changed = new ArrayList<>(engines);
+    changed.set(number - 1, engine);
+    return new LocalCluster(directory, List.copyOf(changed), portOffset, flags);
   }
 
   /** The file that {@link #save} writes. */

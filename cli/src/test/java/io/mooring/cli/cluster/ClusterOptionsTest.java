@@ -67,6 +67,35 @@ class ClusterOptionsTest {
   }
 
   @Test
+  void optionsThatDoNotDescribeTheClusterAreNamed() {
+    new LocalCluster(directory, List.of("lmdb"), 100, List.of()).save();
+    Terminal same = new Terminal();
+    same.run("cluster stop --nodes 1 --storage-engine lmdb --port-offset 100 --dir " + directory);
+    assertThat(same.err()).isEmpty();
+    Terminal other = new Terminal();
+    other.run(
+        "cluster stop --nodes 2 --storage-engine memory --dir " + directory, "--", "--name=a");
+    assertThat(other.err())
+        .contains("this is a cluster of 1 members")
+        .contains("--storage-engine has no effect", "what follows -- has no effect");
+  }
+
+  @Test
+  void aRestartRefusesWhatItCannotChange() {
+    LocalCluster cluster =
+        new LocalCluster(directory, List.of("lmdb"), 100, List.of("--storage-engine=memory"));
+    cluster.save();
+    String restart = "cluster restart 1 --dir " + directory;
+    assertThatThrownBy(() -> new Terminal().run(restart, "--port-offset=7"))
+        .hasMessageContaining("holds one with --port-offset 100, not 7");
+    assertThatThrownBy(() -> new Terminal().run(restart, "--", "--name=a"))
+        .hasMessageContaining("all members have the same flags");
+    assertThatThrownBy(() -> new Terminal().run(restart, "--storage-engine=rocksdb"))
+        .hasMessageContaining("all members have the flag --storage-engine memory");
+    assertThat(LocalCluster.load(directory)).isEqualTo(cluster);
+  }
+
+  @Test
   void anExistingClusterIsNotStartedWithOtherArguments() {
     new LocalCluster(directory, List.of("lmdb"), 100, List.of("--log-level=debug")).save();
     assertDiffers("with --port-offset 100, not 200", "--port-offset=200");

@@ -123,6 +123,13 @@ class LocalClusterIT {
     assertThat(cluster(0, "restart", "2")).containsPattern("infra2 +\\d+ +running");
     assertThat(get(22379 + offset, "without")).isEqualTo(1);
 
+    assertThat(cluster(1, "start", "--storage-engine=lmdb"))
+        .contains("infra1 runs with memory", "restart 1 --storage-engine lmdb");
+    assertThat(cluster(0, "restart", "1", "--storage-engine=lmdb"))
+        .containsPattern("infra1 .*lmdb");
+    assertThat(directory().resolve("infra1.log")).content().contains("from memory to lmdb");
+    assertThat(get(2379 + offset, "before")).isEqualTo(1);
+
     assertThat(cluster(0, "start", offsetFlag)).contains("infra1 runs already as process");
     assertThat(cluster(1, "start", "--nodes=5")).contains("holds one of 3 members");
     assertThat(cluster(1, "start", "--", "--pre-vote=false")).contains("mooring cluster stop");
@@ -153,7 +160,7 @@ class LocalClusterIT {
     assertThat(cluster(1, "start", "--", "--engine-option=second=2"))
         .contains("infra1 has ended; its log says:", "second")
         .doesNotContain("stopping");
-    cluster(0, "start");
+    assertThat(cluster(0, "start", "--storage-engine=memory")).containsPattern("infra1 .*memory");
     assertThat(get(2379 + offset, "kept")).isOne();
   }
 
@@ -186,11 +193,15 @@ class LocalClusterIT {
     Path temporary = Files.createDirectory(temp.resolve("tmp"));
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.add(1, "-Djava.io.tmpdir=" + temporary);
-    command.addAll(List.of("demo", "--storage-engine=memory", "--port-offset=" + offset));
+    command.addAll(List.of("demo", "--port-offset=" + offset));
     command.addAll(List.of("--", "--listen-dns", "127.0.0.1:" + (DNS_PORT + offset)));
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
       demo.awaitOutput("nothing is left behind");
       assertThat(demo.output()).contains("127.0.0.1:" + (DNS_PORT + offset + 2));
+      assertThat(new Terminal().output("status --endpoints 127.0.0.1:" + (2379 + offset)))
+          .containsPattern("infra1 .*lmdb")
+          .containsPattern("infra2 .*rocksdb")
+          .containsPattern("infra3 .*memory");
       assertThat(get(22379 + offset, "/services/")).isEqualTo(13);
       assertThat(get(2379 + offset, "/namespaces/test/services/")).isEqualTo(2);
       Awaitility.await()
