@@ -10,7 +10,7 @@
   <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Mooring</name>
-  <description>A service registry and configuration store for the JVM, on a replicated key-value store with etcd's v3 API</description>
+  <description>A strongly consistent, replicated key-value store for the JVM with etcd's v3 API, built for service registries</description>
 
   <licenses>
     <license>

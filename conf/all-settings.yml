@@ -33,7 +33,7 @@
 
 # Storage
 
-# memory, lmdb, rocksdb or a plug-in; a data directory keeps its own
+# lmdb, rocksdb, memory or a plug-in; if it is set, the store of another engine is converted
 #storage-engine: lmdb
 
 # a setting of the engine, such as cache-bytes=1GiB; may be repeated
