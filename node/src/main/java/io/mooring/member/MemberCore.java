@@ -6,6 +6,7 @@ import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.EngineStats;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
@@ -104,7 +105,7 @@ public final class MemberCore {
     capacity =
         new ClusterCapacity(
             info.memberId(), host.resources().ofHeap(Limits.REVISION_BYTES_HEAP_PART), apply::view);
-    disk = new DiskSpace(loops.files(), new Disks(), capacity);
+    disk = new DiskSpace(loops.files(), new Disks(), capacity, config.limits().maxRequestBytes());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
     ServerMetrics.register(metrics, info, loops.acceptor());
@@ -144,8 +145,8 @@ public final class MemberCore {
     }
 
     @Override
-    public long engineGrowthBytes() {
-      return apply.view().engine().stats().diskGrowthBytes();
+    public EngineStats engineStats() {
+      return apply.view().engine().stats();
     }
 
     @Override

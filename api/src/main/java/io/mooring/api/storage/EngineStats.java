@@ -1,7 +1,10 @@
 package io.mooring.api.storage;
 
 /**
- * Statistics of an engine for operators.
+ * Statistics of an engine, for operators and for the alarm NOSPACE.
+ *
+ * <p>Later releases may add components, and keep every constructor. Read it by its accessors, not
+ * by a record pattern.
  *
  * @param diskBytes bytes allocated on disk, 0 for none
  * @param diskBytesInUse the part of them that holds live pages or files
@@ -13,6 +16,10 @@ package io.mooring.api.storage;
  * @param removedVersions versions that compaction has removed since the engine was opened,
  *     tombstones included
  * @param openSnapshots snapshots that are not closed yet
+ * @param diskBytesScattered the part of the free room inside the files that a large value cannot
+ *     use, because it is in small pieces; {@code diskGrowthBytes} counts it as room
+ * @param maxDiskBytes the size beyond which the files cannot grow on any disk; {@link
+ *     Long#MAX_VALUE} for no limit. A member treats it like the end of a disk
  */
 public record EngineStats(
     long diskBytes,
@@ -22,4 +29,30 @@ public record EngineStats(
     long backlogEntries,
     long backlogBytes,
     long removedVersions,
-    int openSnapshots) {}
+    int openSnapshots,
+    long diskBytesScattered,
+    long maxDiskBytes) {
+
+  /** Statistics of an engine that can use all its free room, and that only the disk limits. */
+  public EngineStats(
+      long diskBytes,
+      long diskBytesInUse,
+      long diskGrowthBytes,
+      long heapBytes,
+      long backlogEntries,
+      long backlogBytes,
+      long removedVersions,
+      int openSnapshots) {
+    this(
+        diskBytes,
+        diskBytesInUse,
+        diskGrowthBytes,
+        heapBytes,
+        backlogEntries,
+        backlogBytes,
+        removedVersions,
+        openSnapshots,
+        0,
+        Long.MAX_VALUE);
+  }
+}

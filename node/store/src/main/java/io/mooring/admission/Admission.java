@@ -12,6 +12,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Footprint;
 import io.mooring.machine.Machine;
@@ -46,8 +47,10 @@ import org.slf4j.LoggerFactory;
  *   <li>Reserve its disk space, and propose it.
  * </ol>
  *
- * <p>Before that, {@link OpenTransactions} and the {@link LeaseWindow} bound a burst of writes. In
- * a full store, a write with a claim on the {@link Reserve} is still proposed.
+ * <p>Before that, {@link OpenTransactions} and the {@link LeaseWindow} bound a burst of writes, and
+ * a put above the default size of a request reserves disk space, since the floors of {@link
+ * DiskSpace} do not cover it. In a full store, a write with a claim on the {@link Reserve} is still
+ * proposed.
  *
  * <p>One for each loop that proposes, and confined to it.
  */
@@ -60,6 +63,12 @@ public final class Admission implements Proposals {
 
   /** Changes of leader that a command outlasts while it waits for its view. */
   private static final int LEADER_CHANGES = 3;
+
+  /**
+   * Disk space for each byte of a very large put: in the log, the history and the index of keys,
+   * and for the copy or the tombstone that its delete writes.
+   */
+  private static final int LARGE_PUT_FACTOR = 8;
 
   private final Shared member;
   private final Consensus consensus;
@@ -202,6 +211,21 @@ public final class Admission implements Proposals {
     }
 
     Future<Outcome> begin() {
+      if (!isVeryLarge() || !Machine.needsSpace(command)) {
+        return countOperations();
+      }
+      Reservation reservation =
+          capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
+      return reservation == null
+          ? Future.failedFuture(tooLittleDisk())
+          : countOperations().onComplete(done -> end(reservation));
+    }
+
+    private boolean isVeryLarge() {
+      return command.getSerializedSize() > Limits.REQUEST_BYTES;
+    }
+
+    private Future<Outcome> countOperations() {
       int operationCount = footprint.operationCount();
       return operationCount <= OpenTransactions.FREE_OPERATIONS
           ? enterWindow()
@@ -225,7 +249,7 @@ public final class Admission implements Proposals {
       if (leasesDue
           || footprint.isUnbounded()
           || command.hasCompaction()
-          || (smallest.diskFull() && !footprint.deletes().isEmpty())) {
+          || ((smallest.diskFull() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
         // Only a leader proposes an expiry, and it must not wait for a further round (P22).
         return command.hasExpireLeases()
             ? judge(consensus.view())
@@ -331,9 +355,7 @@ public final class Admission implements Proposals {
 
     private Future<Outcome> admit(Fitting fitting, long diskBytes) {
       if (command.hasExpireLeases() && !postponeAllBut(fitting.command.getExpireLeases())) {
-        Refusals refusals = new Refusals(member.id, capacity.smallest());
-        return Future.failedFuture(
-            refusals.tooLittleDisk(command, 0, capacity.availableDiskBytes()));
+        return Future.failedFuture(tooLittleDisk());
       }
       if (diskBytes == 0) {
         return send(fitting.command);
@@ -342,12 +364,18 @@ public final class Admission implements Proposals {
       if (reservation == null) { // another command has taken the space meanwhile
         return judge(consensus.view());
       }
-      // A command that has timed out may be committed; the view may be ahead of the status.
-      return send(fitting.command)
-          .onComplete(
-              done ->
-                  reservation.endAt(
-                      Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex())));
+      return send(fitting.command).onComplete(done -> end(reservation));
+    }
+
+    /** A command that has timed out may be committed; the view may be ahead of the status. */
+    private void end(Reservation reservation) {
+      reservation.endAt(
+          Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));
+    }
+
+    private EtcdException tooLittleDisk() {
+      return new Refusals(member.id, capacity.smallest())
+          .tooLittleDisk(command, 0, capacity.availableDiskBytes());
     }
 
     /** Returns whether any lease is left to expire now. */

@@ -1,11 +1,13 @@
 package io.mooring.admission;
 
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineStats;
+import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import java.io.File;
 import java.nio.file.Path;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,11 +22,17 @@ import org.slf4j.LoggerFactory;
  * eighth of it. Where log and engine share one, the log's floor is a quarter of the engine's: the
  * file of LMDB grows up to the engine's floor and never shrinks, and must leave that of the log.
  *
+ * <p>Free room inside the engine's files counts as space, within two bounds. Room that is too
+ * scattered for large values counts for at most half of the space, so that the other half takes any
+ * write. And a quarter of the floor must be free outside the files. A largest size of the files,
+ * such as LMDB's map, is a further disk under the same rule.
+ *
  * <pre>
  *   1 GiB disk, 200 MiB free, 20 MiB to be written     180 MiB left of 128: not full
  *   the same with 100 MiB free                          80 MiB left of 128: full
  *   the same after keys were deleted in LMDB,           100 + 300 - 20 left: not full,
  *     whose file has 300 MiB of free pages now           since the engine writes there first
+ *   60 MiB free, and those pages are scattered          40 + 40 left: full
  * </pre>
  *
  * <p>A member that needs a snapshot gets no entries, so refusing writes would not help it, and it
@@ -54,6 +62,15 @@ public final class DiskSpace {
   /** On a small disk, this part of it is the floor. */
   static final int DISK_PART = 8;
 
+  /** This part of the floor must be free outside the engine's files. */
+  private static final int OUTSIDE_PART = 4;
+
+  /** The log may have to take so many of the largest requests until the alarm is raised. */
+  private static final int LARGE_REQUESTS = 2;
+
+  /** Stands for an engine that is being closed or replaced. */
+  private static final EngineStats NO_ENGINE = new EngineStats(0, 0, 0, 0, 0, 0, 0, 0);
+
   /** Deletes leave this part of the floor in any case, for the compaction after them. */
   private static final int RESERVE_PART = 8;
 
@@ -62,6 +79,7 @@ public final class DiskSpace {
 
   private final Storage storage;
   private final ClusterCapacity capacity;
+  private final long maxRequestBytes;
   private final Periodic timer;
 
   /** Checks until the engine is asked again to release space. */
@@ -83,13 +101,10 @@ public final class DiskSpace {
     /** The disk that holds the log. Blocks. */
     Disk logDisk();
 
-    /**
-     * By how much the engine's files will grow when all that was committed is written; negative
-     * when they have free pages.
-     */
-    long engineGrowthBytes();
+    /** The size of the engine's files, and how they will grow. */
+    EngineStats engineStats();
 
-    /** The last log index that {@link #engineGrowthBytes} includes. */
+    /** The last log index that {@link #engineStats} includes. */
     long engineIndex();
 
     /** Whether the log has found no space for its next segment. */
@@ -135,8 +150,10 @@ public final class DiskSpace {
    *
    * @param loop its tasks may block
    * @param capacity gets the space that deletes may use
+   * @param maxRequestBytes the largest request of a client
    */
-  public DiskSpace(Loop loop, Storage storage, ClusterCapacity capacity) {
+  public DiskSpace(Loop loop, Storage storage, ClusterCapacity capacity, long maxRequestBytes) {
+    this.maxRequestBytes = maxRequestBytes;
     this.capacity = capacity;
     this.storage = storage;
     this.spareBytes = spareBytes(storage.engineDisk(), 0);
@@ -204,15 +221,20 @@ public final class DiskSpace {
     // Both before the disk, or it might be measured with an engine that is gone, or without an
     // entry.
     boolean replacing = storage.isReplacingState();
-    long index = askEngine(storage::engineIndex);
-    long growthBytes = askEngine(storage::engineGrowthBytes);
+    long index = askEngine(storage::engineIndex, 0L);
+    EngineStats stats = askEngine(storage::engineStats, NO_ENGINE);
     Disk engine = storage.engineDisk();
     Disk log = storage.logDisk();
-    spareBytes = spareBytes(engine, growthBytes);
+    Disk limit = sizeLimit(stats);
+    long growthBytes = growthBytes(engine, stats);
+    long limitGrowthBytes = growthBytes(limit, stats);
+    spareBytes = Math.min(spareBytes(engine, growthBytes), spareBytes(limit, limitGrowthBytes));
     boolean wasNearlyFull = nearlyFull;
+    boolean atLimit = isShortForEngine(limit, limitGrowthBytes);
     nearlyFull =
-        isShort(engine, growthBytes, floorBytes(engine, ENGINE_FLOOR_BYTES))
-            || isShort(log, 0, logFloorBytes(engine, log))
+        atLimit
+            || isShortForEngine(engine, growthBytes)
+            || isShort(log, largeEntryBytes(engine, log), logFloorBytes(engine, log))
             || storage.logLacksSpace();
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
     Disk fuller = engine.knownFreeBytes() <= log.knownFreeBytes() ? engine : log;
@@ -220,22 +242,21 @@ public final class DiskSpace {
     freeBytes = fuller.knownFreeBytes();
     boolean lacksSpace =
         nearlyFull && !replacing && !storage.isReplacingState() && !storage.isLearner();
+    long deleteBytes =
+        Math.min(deleteBytes(engine, growthBytes), deleteBytes(limit, limitGrowthBytes));
     capacity.measured(
-        nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes(engine, growthBytes),
-        lacksSpace,
-        index);
+        nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes, lacksSpace, index);
     if (lacksSpace && !full) {
       LOG.warn(
-          "the disk is nearly full: {} MiB are free; all members refuse writes that need space"
-              + " (alarm NOSPACE) until there is more",
-          freeBytes / MEBIBYTE);
+          "{}; all members refuse writes that need space (alarm NOSPACE) until there is more:"
+              + " delete keys and compact, or provide more space",
+          shortage(atLimit, limit));
     } else if (nearlyFull && !wasNearlyFull) {
       LOG.warn(
-          "the disk is nearly full: {} MiB are free; the other members go on, since this one is a"
-              + " learner or needs a snapshot",
-          freeBytes / MEBIBYTE);
+          "{}; the other members go on, since this one is a learner or needs a snapshot",
+          shortage(atLimit, limit));
     } else if (!nearlyFull && wasNearlyFull) {
-      LOG.info("the disk has room again: {} MiB are free", freeBytes / MEBIBYTE);
+      LOG.info("the store has space again: {} MiB of the disk are free", freeBytes / MEBIBYTE);
     }
     full = lacksSpace;
     if (!nearlyFull) {
@@ -244,6 +265,15 @@ public final class DiskSpace {
       checksToRelease = RELEASE_CHECKS;
       release(engine.knownFreeBytes());
     }
+  }
+
+  /** Says what is nearly full. */
+  private String shortage(boolean atLimit, Disk limit) {
+    return atLimit
+        ? ("the store is near the largest size of its engine, %d MiB (for lmdb the engine option"
+                + " map-bytes)")
+            .formatted(limit.totalBytes / MEBIBYTE)
+        : "the disk is nearly full: %d MiB are free".formatted(freeBytes / MEBIBYTE);
   }
 
   private void release(long engineFreeBytes) {
@@ -270,12 +300,42 @@ public final class DiskSpace {
     return Math.max(0, Math.max(bytes - growthBytes - logBytes, bytes / DELETE_PART));
   }
 
-  private static long askEngine(LongSupplier figure) {
+  private static <T> T askEngine(Supplier<T> figure, T withoutEngine) {
     try {
-      return figure.getAsLong();
+      return figure.get();
     } catch (EngineException e) {
-      return 0; // the engine is being closed or replaced
+      return withoutEngine; // it is being closed or replaced
     }
+  }
+
+  /** The largest size of the engine's files as a disk, whose size is unknown if there is none. */
+  private static Disk sizeLimit(EngineStats stats) {
+    long maxBytes = stats.maxDiskBytes();
+    return maxBytes == Long.MAX_VALUE
+        ? new Disk(0, 0)
+        : new Disk(Math.max(0, maxBytes - stats.diskBytes()), maxBytes);
+  }
+
+  /** The engine's growth on a disk, without the scattered room that does not count there. */
+  private static long growthBytes(Disk disk, EngineStats stats) {
+    long scatteredBytes = stats.diskBytesScattered();
+    long largeGrowthBytes = stats.diskGrowthBytes() + scatteredBytes;
+    long forAnyWriteBytes = Math.max(0, disk.freeBytes - largeGrowthBytes);
+    return largeGrowthBytes - Math.min(scatteredBytes, forAnyWriteBytes);
+  }
+
+  /**
+   * What a disk of the log alone needs beyond its floor, if requests may be larger than by default.
+   * On the engine's disk {@link Admission} reserves the space of each such request.
+   */
+  private long largeEntryBytes(Disk engine, Disk log) {
+    long bytes = LARGE_REQUESTS * Math.max(0, maxRequestBytes - Limits.REQUEST_BYTES);
+    return engine.totalBytes == log.totalBytes ? 0 : Math.min(bytes, log.totalBytes / 2);
+  }
+
+  private boolean isShortForEngine(Disk disk, long growthBytes) {
+    long floorBytes = floorBytes(disk, ENGINE_FLOOR_BYTES);
+    return isShort(disk, growthBytes, floorBytes) || isShort(disk, 0, floorBytes / OUTSIDE_PART);
   }
 
   private boolean isShort(Disk disk, long growthBytes, long floorBytes) {

@@ -41,7 +41,10 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
   EtcdException tooLittleDisk(Command command, long keys, long limitBytes) {
     String what = "delete";
     String advice;
-    if (command.hasTxn() && TxnShape.puts(command.getTxn())) {
+    if (command.hasPut()) {
+      what = "put";
+      advice = "write less, or delete keys and compact to the newest revision";
+    } else if (command.hasTxn() && TxnShape.puts(command.getTxn())) {
       what = "transaction";
       advice = "split it, or compact to the newest revision";
     } else if (command.hasCompaction()) {

@@ -4,7 +4,7 @@
  *
  * <pre>
  *   a write that would                    is refused with           see
- *   exceed the quota, or fill a disk      NOSPACE                   SpaceAlarms
+ *   fill the quota, a disk or LMDB's map  NOSPACE                   SpaceAlarms
  *   change more keys than a heap holds    "too many keys at once"   Estimate
  *   write more than a disk has left       "too little disk space"   Estimate
  *   give a lease too many keys to expire  "use another lease"       FullLeases

@@ -129,6 +129,26 @@ class DiskAdmissionTest extends AdmissionFixture {
   }
 
   @Test
+  @Covers("S20")
+  void aPutAboveTheDefaultSizeReservesItsSpace() {
+    Command put = Commands.put("large", new byte[2 << 20], 0);
+    capacity.measured(20 << 20, false, machine.appliedIndex());
+    assertApplied(put);
+    assertRefused(put, "for this put");
+    capacity.measured(20 << 20, false, machine.appliedIndex());
+    assertApplied(put);
+  }
+
+  @Test
+  @Covers("S20")
+  void theTombstoneOfAVeryLongKeyMustFitBeforeTheAlarmToo() {
+    String key = "k".repeat(2 << 20);
+    apply(Commands.put(key, ""));
+    capacity.measured(4 << 20, false, machine.appliedIndex());
+    assertRefused(Commands.delete(key), "for this delete");
+  }
+
+  @Test
   void withoutAnySpaceOnlyWhatWritesNothingPasses() {
     measured(0);
     assertRefused(Commands.delete("lock"), "compact to the newest revision and try again");

@@ -3,6 +3,8 @@ package io.mooring.admission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.admission.DiskSpace.Disk;
+import io.mooring.api.storage.EngineStats;
+import io.mooring.base.Limits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,6 +19,9 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   private Disk engineDisk = new Disk(100 * GIB, 200 * GIB);
   private Disk logDisk = engineDisk;
   private long growthBytes;
+  private long fileBytes;
+  private long scatteredBytes;
+  private long maxFileBytes = Long.MAX_VALUE;
   private boolean logLacksSpace;
   private boolean replacingState;
   private boolean learner;
@@ -27,7 +32,7 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   @BeforeEach
   void begin() {
     open(heapEngine(), ClusterCapacity.UNLIMITED);
-    space = new DiskSpace(loop, this, capacity);
+    space = new DiskSpace(loop, this, capacity, Limits.REQUEST_BYTES);
     space.start();
   }
 
@@ -77,6 +82,56 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
     growthBytes = -300 * MIB;
     assertThat(isFullWith(100 * MIB, GIB)).isFalse();
     assertThat(isFullWith(31 * MIB, GIB)).isTrue();
+  }
+
+  private boolean isFullBesideALogDiskWith(long freeBytes) {
+    engineDisk = new Disk(freeBytes, GIB);
+    logDisk = new Disk(100 * GIB, 200 * GIB);
+    scheduler.advance(2 * DiskSpace.CHECK_INTERVAL_NS);
+    return space.isFull();
+  }
+
+  @Test
+  void scatteredPagesAreAtMostHalfOfTheSpace() {
+    growthBytes = -300 * MIB;
+    scatteredBytes = 300 * MIB;
+    assertThat(isFullBesideALogDiskWith(64 * MIB)).isFalse();
+    assertThat(isFullBesideALogDiskWith(63 * MIB)).isTrue();
+    assertThat(capacity.availableDiskBytes()).as("for deletes").isEqualTo((126 - 56) * MIB);
+    growthBytes = -317 * MIB;
+    assertThat(isFullBesideALogDiskWith(63 * MIB)).as("adjacent pages were freed").isFalse();
+  }
+
+  @Test
+  void noFreePagesReplaceTheLastOfTheEnginesDisk() {
+    growthBytes = -300 * MIB;
+    assertThat(isFullBesideALogDiskWith(32 * MIB)).isFalse();
+    assertThat(isFullBesideALogDiskWith(31 * MIB)).isTrue();
+  }
+
+  @Test
+  void theLargestSizeOfTheEngineIsLikeTheEndOfADisk() {
+    maxFileBytes = GIB;
+    fileBytes = 890 * MIB;
+    assertThat(isFullWith(100 * GIB, 200 * GIB)).isFalse();
+    assertThat(space.spareBytes()).isEqualTo(6 * MIB);
+    fileBytes = 900 * MIB;
+    assertThat(isFullWith(100 * GIB, 200 * GIB)).isTrue();
+    assertThat(capacity.availableDiskBytes()).as("for deletes").isEqualTo((124 - 56) * MIB);
+    assertThat(space.freeBytes()).as("the metric of the disk").isEqualTo(100 * GIB);
+    growthBytes = -36 * MIB;
+    assertThat(isFullWith(100 * GIB, 200 * GIB)).as("after deletes").isFalse();
+  }
+
+  @Test
+  void theDiskOfTheLogHasSpaceForTheLargestRequests() {
+    DiskSpace forLarge = new DiskSpace(loop, this, capacity, Limits.REQUEST_BYTES + 50 * MIB);
+    logDisk = new Disk(132 * MIB, GIB);
+    forLarge.check();
+    assertThat(forLarge.isFull()).isFalse();
+    logDisk = new Disk(131 * MIB, GIB);
+    forLarge.check();
+    assertThat(forLarge.isFull()).isTrue();
   }
 
   @Test
@@ -187,8 +242,8 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   }
 
   @Override
-  public long engineGrowthBytes() {
-    return growthBytes;
+  public EngineStats engineStats() {
+    return new EngineStats(fileBytes, 0, growthBytes, 0, 0, 0, 0, 0, scatteredBytes, maxFileBytes);
   }
 
   @Override

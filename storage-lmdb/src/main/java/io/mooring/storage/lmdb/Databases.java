@@ -18,6 +18,20 @@ final class Databases {
   /** Number of databases; LMDB needs this limit when the environment is opened. */
   static final int COUNT = Space.values().length + 1;
 
+  /**
+   * What the databases contain.
+   *
+   * @param bytes size of the pages that contain rows
+   * @param hasLargeValues whether any value has pages of its own
+   */
+  record Usage(long bytes, boolean hasLargeValues) {
+
+    private Usage plus(Stat stat) {
+      long pages = stat.branchPages + stat.leafPages + stat.overflowPages;
+      return new Usage(bytes + stat.pageSize * pages, hasLargeValues || stat.overflowPages > 0);
+    }
+  }
+
   private static final String LONG_KEYS = "longkeys";
 
   private final Map<Space, Dbi<ByteBuffer>> bySpace = new EnumMap<>(Space.class);
@@ -49,16 +63,11 @@ final class Databases {
     return pages;
   }
 
-  /** Size of the pages that contain rows. */
-  long usedBytes(Txn<ByteBuffer> txn) {
-    long bytes = usedBytes(longKeys.stat(txn));
+  Usage usage(Txn<ByteBuffer> txn) {
+    Usage usage = new Usage(0, false).plus(longKeys.stat(txn));
     for (Dbi<ByteBuffer> database : bySpace.values()) {
-      bytes += usedBytes(database.stat(txn));
+      usage = usage.plus(database.stat(txn));
     }
-    return bytes;
-  }
-
-  private static long usedBytes(Stat stat) {
-    return stat.pageSize * (stat.branchPages + stat.leafPages + stat.overflowPages);
+    return usage;
   }
 }

@@ -82,8 +82,18 @@ final class LmdbErrors {
   }
 
   private static String advice(RuntimeException cause) {
+    if (cause instanceof Env.MapFullException) {
+      return "the store has filled its map; start again, and then delete keys and compact, or"
+          + " start with a higher value of the engine option map-bytes";
+    }
+    if (cause instanceof Env.ReadersFullException) {
+      return "all reader slots are taken; stop other programs that read the store, and start again";
+    }
+    if (cause instanceof LmdbException refusal && outOfAddresses(refusal)) {
+      return text(cause) + "; raise the limit of virtual memory (ulimit -v)";
+    }
     return switch (kind(cause)) {
-      case FULL -> text(cause) + "; free space, compact and defragment";
+      case FULL -> text(cause) + "; free space and start again";
       case CORRUPT -> text(cause) + "; restore this member from the others or a backup";
       case CLOSED -> "used after close";
       case IO, INCOMPATIBLE -> text(cause);

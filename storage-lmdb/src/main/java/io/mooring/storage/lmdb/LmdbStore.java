@@ -1,12 +1,9 @@
 package io.mooring.storage.lmdb;
 
-import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.StoreTxn;
 import io.mooring.api.storage.ordered.StoreView;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +16,8 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An LMDB environment as an ordered store. Commits are durable when they return, because LMDB syncs
@@ -29,6 +28,8 @@ import org.lmdbjava.Txn;
  * no users left; otherwise the last view does it.
  */
 final class LmdbStore implements OrderedStore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LmdbStore.class);
 
   private static final int PRIVATE_FILES = 0600;
 
@@ -54,6 +55,7 @@ final class LmdbStore implements OrderedStore {
   private final Path directory;
   private final Env<ByteBuffer> env;
   private final Databases databases;
+  private final FileSpace space;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition released = lock.newCondition();
@@ -64,16 +66,16 @@ final class LmdbStore implements OrderedStore {
 
   private @Nullable Listener listener;
   private @Nullable ReadAheadLimit readAheadLimit;
-  private volatile long usedBytes;
   private int commits;
 
-  private LmdbStore(Path directory, Env<ByteBuffer> env) {
+  private LmdbStore(Path directory, Env<ByteBuffer> env, long limitBytes, long mapBytes) {
     this.directory = directory;
     this.env = env;
     databases = new Databases(env);
+    space = new FileSpace(directory, env.stat().pageSize, limitBytes, mapBytes);
     env.readerCheck();
     try (Txn<ByteBuffer> now = env.txnRead()) {
-      usedBytes = databases.usedBytes(now);
+      space.committed(databases.usage(now), 0, 0);
     }
   }
 
@@ -88,8 +90,9 @@ final class LmdbStore implements OrderedStore {
         readAhead
             ? new EnvFlags[] {EnvFlags.MDB_NOTLS}
             : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
-    long mapBytes = largestMapBytes;
+    long limitBytes = largestMapBytes;
     while (true) {
+      long mapBytes = FileSpace.mapBytes(directory, limitBytes);
       try {
         Env<ByteBuffer> env =
             Env.create(proxy)
@@ -98,17 +101,34 @@ final class LmdbStore implements OrderedStore {
                 .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
                 .open(directory.toFile(), PRIVATE_FILES, flags);
         try {
-          return new LmdbStore(directory, env);
+          logMap(largestMapBytes, limitBytes, mapBytes);
+          return new LmdbStore(directory, env, limitBytes, mapBytes);
         } catch (RuntimeException e) {
           env.close();
           throw e;
         }
       } catch (LmdbException e) {
-        if (!LmdbErrors.outOfAddresses(e) || mapBytes <= SMALLEST_MAP_BYTES) {
+        if (!LmdbErrors.outOfAddresses(e) || limitBytes <= SMALLEST_MAP_BYTES) {
           throw LmdbErrors.of(directory, e);
         }
-        mapBytes /= 2;
+        limitBytes /= 2;
       }
+    }
+  }
+
+  private static void logMap(long wantedBytes, long limitBytes, long mapBytes) {
+    if (limitBytes < wantedBytes) {
+      LOG.warn(
+          "the system refuses {} MiB of address space (engine option map-bytes), so the store can"
+              + " grow to {} MiB; for more, raise the limit of virtual memory (ulimit -v)",
+          wantedBytes >> 20,
+          limitBytes >> 20);
+    }
+    if (mapBytes > limitBytes) {
+      LOG.warn(
+          "the file of the store has filled its map of {} MiB, so new data must fit into its free"
+              + " pages: delete keys and compact, or raise the engine option map-bytes",
+          limitBytes >> 20);
     }
   }
 
@@ -142,11 +162,11 @@ final class LmdbStore implements OrderedStore {
     }
   }
 
-  /** Called after a commit. */
-  void committed(long sequence, long newUsedBytes) {
-    usedBytes = newUsedBytes;
+  /** Called after a commit; {@link FileSpace#committed} explains the sizes. */
+  void committed(long sequence, Databases.Usage usage, long writtenBytes, long largestBytes) {
+    space.committed(usage, writtenBytes, largestBytes);
     if (readAheadLimit != null) {
-      readAheadLimit.committed(newUsedBytes);
+      readAheadLimit.committed(usage.bytes());
     }
     if (++commits % READER_CHECK_COMMITS == 0) {
       env.readerCheck();
@@ -273,13 +293,7 @@ final class LmdbStore implements OrderedStore {
 
   @Override
   public Sizes sizes() {
-    try {
-      Path data = directory.resolve("data.mdb");
-      return new Sizes(Files.exists(data) ? Files.size(data) : 0, usedBytes, 0, 0);
-    } catch (IOException e) {
-      throw new EngineException(
-          EngineException.Kind.IO, "cannot ask for the size of " + directory + ": " + e, e);
-    }
+    return space.sizes();
   }
 
   @Override

@@ -16,6 +16,8 @@ final class LmdbTxn implements StoreTxn {
   private final LmdbStore store;
   private final NativeTxn transaction;
   private final Map<Space, Cursor<ByteBuffer>> cursors = new EnumMap<>(Space.class);
+  private long writtenBytes;
+  private int largestValueBytes;
   private boolean done;
 
   LmdbTxn(LmdbStore store, NativeTxn transaction) {
@@ -26,7 +28,7 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void put(Space space, byte[] key, ByteBuffer value) {
     try {
-      ByteBuffer whole = value.position() == 0 ? value : value.slice();
+      ByteBuffer whole = counted(value);
       if (key.length > LongKeys.PLAIN_BYTES) {
         LongKeys.put(transaction, space, key, whole);
       } else {
@@ -40,11 +42,18 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void append(Space space, byte[] key, ByteBuffer value) {
     try {
-      ByteBuffer whole = value.position() == 0 ? value : value.slice();
+      ByteBuffer whole = counted(value);
       cursor(space).put(transaction.key(key), whole, PutFlags.MDB_APPEND);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
     }
+  }
+
+  /** Records the size of a value, and returns it as LMDB reads it: from position 0. */
+  private ByteBuffer counted(ByteBuffer value) {
+    writtenBytes += value.remaining();
+    largestValueBytes = Math.max(largestValueBytes, value.remaining());
+    return value.position() == 0 ? value : value.slice();
   }
 
   /** Rows come in key order, and a cursor searches from the root only when it leaves its page. */
@@ -101,12 +110,12 @@ final class LmdbTxn implements StoreTxn {
   @Override
   public void commit(long sequence) {
     try {
-      long usedBytes = transaction.databases.usedBytes(transaction.txn);
+      Databases.Usage usage = transaction.databases.usage(transaction.txn);
       done = true;
       closeCursors();
       transaction.txn.commit();
       transaction.txn.close();
-      store.committed(sequence, usedBytes);
+      store.committed(sequence, usage, writtenBytes, largestValueBytes);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(store.directory(), e);
     } finally {

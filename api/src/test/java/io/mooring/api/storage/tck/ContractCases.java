@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.EngineStats;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
@@ -271,5 +272,27 @@ abstract class ContractCases extends TckBase {
     assertThat(stats.diskBytes()).isGreaterThanOrEqualTo(0);
     assertThat(stats.diskBytesInUse()).isBetween(0L, stats.diskBytes());
     assertThat(stats.heapBytes()).isGreaterThanOrEqualTo(0);
+  }
+
+  /** The alarm NOSPACE rests on these figures. */
+  @Test
+  @Covers("S20")
+  void theFiguresOfSpaceAgreeAfterScatteredDeletes() {
+    for (int i = 0; i < 400; i++) {
+      store.next().put(bytes("key" + i), 0, new byte[3_000]);
+    }
+    store.commit();
+    for (int i = 0; i < 400; i += 2) {
+      store.delete("key" + i);
+    }
+    store.commit(store.revision());
+    reclaimTo(store.revision());
+    engine().sync();
+    reopen();
+    EngineStats stats = engine().stats();
+    long freeBytes = stats.diskBytes() - stats.diskBytesInUse();
+    assertThat(stats.diskBytesScattered()).as("scattered room").isBetween(0L, freeBytes);
+    assertThat(-stats.diskGrowthBytes()).as("announced room").isLessThanOrEqualTo(freeBytes);
+    assertThat(stats.maxDiskBytes()).isGreaterThanOrEqualTo(stats.diskBytes());
   }
 }

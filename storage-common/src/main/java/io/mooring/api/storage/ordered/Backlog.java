@@ -392,6 +392,16 @@ final class Backlog {
     }
   }
 
+  /** The part of {@link #notDurableBytes} that the writer has not taken yet. */
+  long waitingBytes() {
+    lock.lock();
+    try {
+      return waitingBytes;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   int notDurableCommits() {
     lock.lock();
     try {

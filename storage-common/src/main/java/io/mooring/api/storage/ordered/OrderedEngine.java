@@ -525,7 +525,8 @@ public final class OrderedEngine implements MvccEngine {
     OrderedStore.Sizes sizes = closed.get() ? new OrderedStore.Sizes(0, 0, 0, 0) : store.sizes();
     long notDurableBytes = backlog.notDurableBytes();
     // Rows that are durable in the history are written again, to pages that may be half empty.
-    long unwrittenBytes = notDurableBytes + 2 * writer.overlayBytes();
+    // Those that wait for the writer are not in its overlay yet, and are written twice, too.
+    long unwrittenBytes = notDurableBytes + backlog.waitingBytes() + 2 * writer.overlayBytes();
     return new EngineStats(
         sizes.allocatedBytes(),
         sizes.inUseBytes(),
@@ -538,7 +539,9 @@ public final class OrderedEngine implements MvccEngine {
         backlog.notDurableCommits(),
         notDurableBytes,
         writer.removedVersions(),
-        openSnapshots.get());
+        openSnapshots.get(),
+        sizes.scatteredBytes(),
+        sizes.maxBytes());
   }
 
   private void onDurable(long sequence) {

@@ -90,6 +90,22 @@ public interface OrderedStore extends AutoCloseable {
    * @param inUseBytes the part of them that holds live data
    * @param reserveBytes what its background work may need in addition for a while
    * @param cacheBytes native memory in caches of the store
+   * @param scatteredBytes the part of the files that is free, but in pieces too small for a large
+   *     value
+   * @param maxBytes the size beyond which the files cannot grow; {@link Long#MAX_VALUE} for no
+   *     limit
    */
-  record Sizes(long allocatedBytes, long inUseBytes, long reserveBytes, long cacheBytes) {}
+  record Sizes(
+      long allocatedBytes,
+      long inUseBytes,
+      long reserveBytes,
+      long cacheBytes,
+      long scatteredBytes,
+      long maxBytes) {
+
+    /** The sizes of a store that can use all its free space, and that only the disk limits. */
+    public Sizes(long allocatedBytes, long inUseBytes, long reserveBytes, long cacheBytes) {
+      this(allocatedBytes, inUseBytes, reserveBytes, cacheBytes, 0, Long.MAX_VALUE);
+    }
+  }
 }
