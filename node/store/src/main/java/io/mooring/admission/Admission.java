@@ -70,6 +70,12 @@ public final class Admission implements Proposals {
    */
   private static final int LARGE_PUT_FACTOR = 8;
 
+  /**
+   * The largest write, in percent of the heap for a revision. Request, entry, command and rows each
+   * hold a copy of it: 64 MiB need a heap of 512 MiB.
+   */
+  private static final int LARGE_WRITE_PERCENT = 40;
+
   private final Shared member;
   private final Consensus consensus;
   private final ClusterCapacity capacity;
@@ -211,7 +217,15 @@ public final class Admission implements Proposals {
     }
 
     Future<Outcome> begin() {
-      if (!isVeryLarge() || !Machine.needsSpace(command)) {
+      if (!isVeryLarge()) {
+        return countOperations();
+      }
+      Smallest smallest = capacity.smallest();
+      long maxBytes = smallest.revisionBytes() / 100 * LARGE_WRITE_PERCENT;
+      if (command.getSerializedSize() > maxBytes) {
+        return Future.failedFuture(new Refusals(member.id, smallest).tooLarge(maxBytes));
+      }
+      if (!Machine.needsSpace(command)) {
         return countOperations();
       }
       Reservation reservation =

@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Limits;
 import io.mooring.machine.mvcc.TxnShape;
 
 /**
@@ -23,6 +24,13 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
             + " at most "
             + keys
             + " keys");
+  }
+
+  EtcdException tooLarge(long maxBytes) {
+    return ofHeap(
+        "the request is too large for this member's heap; write at most "
+            + Math.max(maxBytes, Limits.REQUEST_BYTES)
+            + " bytes at once");
   }
 
   EtcdException leaseFull(long leaseId) {

@@ -6,6 +6,7 @@
  *   a write that would                    is refused with           see
  *   fill the quota, a disk or LMDB's map  NOSPACE                   SpaceAlarms
  *   change more keys than a heap holds    "too many keys at once"   Estimate
+ *   be too large for a heap               "too large"               Admission
  *   write more than a disk has left       "too little disk space"   Estimate
  *   give a lease too many keys to expire  "use another lease"       FullLeases
  *   join too many open transactions       "too many requests"       OpenTransactions
