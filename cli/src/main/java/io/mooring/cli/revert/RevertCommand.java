@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
       "Puts keys back to what they were at a revision, or in a backup.",
       "",
       "Without --apply it only shows what it would do. It writes new revisions, so watchers follow."
-          + " Keys with leases or locks, and Mooring's own records, are skipped. The exit code is 1 if another client has written one of"
-          + " the keys meanwhile."
+          + " Keys with leases or locks, and Mooring's own records, are skipped. The exit code is"
+          + " 1 if another client has written one of the keys meanwhile."
     })
 public final class RevertCommand extends ClientCommand {
 

@@ -49,7 +49,8 @@ final class SaveCommand implements Command {
       order = 1,
       paramLabel = "N",
       description =
-          "then deletes all but this cluster's N newest backups in the directory; on a full disk, old ones go first [all stay]")
+          "then deletes all but this cluster's N newest backups in the directory; on a full disk,"
+              + " old ones go first [all stay]")
   private @Nullable String keepText;
 
   @Option(
