@@ -104,6 +104,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     this.calls = calls;
     this.known = known;
     this.remember = remember;
+    this.startedNs = loop.nowNs(); // others may ask before the start
     this.learnedUrls.addAll(known.getPeerUrlsList());
     this.electionTimeoutNs = electionTimeoutNs;
     this.result = loop.promise();
@@ -145,7 +146,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
       learn(told.getClusterId(), told.getPeerUrlsList());
     }
     ClusterDescription.Builder answer = ClusterDescription.newBuilder();
-    answer.setClusterId(self.clusterId()).setKnown(known);
+    answer.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
     // A founder of an older version ignores what this one knows, but cannot found without its id.
     boolean foundsWithCaller =
         known.getClusterId() == 0 && request.getFoundingDigest().equals(self.foundingDigest());
@@ -234,8 +235,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
       learn(answer.getKnown().getClusterId(), answer.getKnown().getPeerUrlsList());
       learn(answer.getClusterId(), ClusterAnnouncer.peerUrls(answer.getMembersList()));
     }
-    boolean listened = loop.nowNs() - startedNs >= LISTEN_TIMEOUTS * electionTimeoutNs;
-    Findings findings = new Findings(answers, known, listened, !roundInits.isEmpty());
+    Findings findings = new Findings(answers, known, hasListened(), !roundInits.isEmpty());
     Step step = NewcomerDecision.decide(self, findings);
     roundInits.forEach(init -> init.complete(initAnswer(step)));
     if (step instanceof Wait wait) {
@@ -253,6 +253,10 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     } else {
       result.complete(step);
     }
+  }
+
+  private boolean hasListened() {
+    return loop.nowNs() - startedNs >= LISTEN_TIMEOUTS * electionTimeoutNs;
   }
 
   private InitAnswer initAnswer(Step step) {

@@ -229,7 +229,10 @@ public final class NewcomerDecision {
           "all founders are there, and empty; waiting for mooring init, or for a member of an"
               + " existing cluster");
     }
-    if (!self.isFirstFounder() || !findings.listenedLongEnough) {
+    boolean listening =
+        !findings.listenedLongEnough
+            || findings.answers.values().stream().anyMatch(ClusterDescription::getListening);
+    if (!self.isFirstFounder() || listening) {
       String first = self.founders().firstKey();
       return new Wait("all founders are there; waiting for " + first + " to found the cluster");
     }

@@ -97,9 +97,15 @@ final class EngineStorage implements EngineDirectories {
 
   /** Simulates a crash of the process: state that its engines have not made durable is lost. */
   void crash() {
-    live = copy(live);
-    next = next == null ? null : copy(next);
+    copyFrom(this);
     closeAll();
+  }
+
+  /** Takes the durable state of a storage of the same kind. */
+  void copyFrom(EngineStorage source) {
+    live = copy(source, source.live);
+    next = source.next == null ? null : copy(source, source.next);
+    announced = source.announced;
   }
 
   /** Closes every engine and deletes their directories, except the live one. */
@@ -185,9 +191,9 @@ final class EngineStorage implements EngineDirectories {
     }
   }
 
-  private Path copy(Path from) {
+  private Path copy(EngineStorage source, Path from) {
     Path to = make("engine");
-    disks.put(to, disk(from).copy());
+    disks.put(to, source.disk(from).copy());
     try (Stream<Path> files = Files.list(from)) {
       for (Path file : files.toList()) {
         Files.copy(file, to.resolve(file.getFileName()));

@@ -202,6 +202,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
       if (member.joining == null) {
         InitialEntries.first(log, member.founding == null ? founding() : member.founding);
       }
+      member.onOpen.accept(log);
       return engine;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -2,10 +2,12 @@ package io.mooring.sim.cluster;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.log.LogConfig;
+import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
 import io.mooring.simulated.SimFileStore;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,9 @@ final class Member {
 
   /** The first entry of a founder whose cluster does not have the ids 1 to n; otherwise null. */
   @Nullable Command founding;
+
+  /** Gets the log at each start, before consensus does. */
+  Consumer<SegmentLog> onOpen = log -> {};
 
   SimFileStore disk;
   @Nullable Incarnation life;
@@ -95,6 +100,14 @@ final class Member {
   long nextLoadingNs() {
     long mostNs = world.settings.loadingNs();
     return mostNs == 0 || world.injector.isOver() ? loadingNs : random.nextLong(mostNs);
+  }
+
+  /** Holds this disk to the votes and acknowledgements that another has sent under the same id. */
+  void answerFor(Member other) {
+    votedTerm = other.votedTerm;
+    votedFor = other.votedFor;
+    ackedTerm = other.ackedTerm;
+    ackedIndex = other.ackedIndex;
   }
 
   /** Returns the member's running process, or null while it is down. */

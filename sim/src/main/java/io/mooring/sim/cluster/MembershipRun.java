@@ -10,42 +10,38 @@ import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.machine.cluster.MemberTable;
-import io.mooring.membership.NewcomerDecision.Place;
 import io.mooring.sim.cluster.Server.Disk;
 import io.mooring.simulated.SimScheduler.SimLoop;
-import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One seed of a cluster whose {@link Server}s have the same flags at every start. Among crashes,
- * pauses and partitions, disks are emptied and newcomers start. Three of four seeds have
- * initial-cluster-state auto. The others have new, and there a lost disk returns in the end.
+ * pauses and partitions, newcomers start, any set of disks is lost, and machines are copied, with
+ * or without their data. When a majority is lost, the operator follows the {@link Runbook}. Of four
+ * seeds, two have initial-cluster-state auto, and one has join. The other has new, and there one
+ * disk is lost, which returns in the end.
  *
- * <p>Beside the rules of Raft, which the {@link World} checks, there is one cluster id (R31), a
- * voter is removed only after its disk is lost (R32), a newcomer keeps up before it asks to vote
- * (R33), and a member id is heard from one directory (R30). When the faults have ended, every
- * server votes (P23), and has every acknowledged write (P5).
+ * <p>The {@link MembershipInvariants} hold all the time. When the faults have ended, every server
+ * votes, also after a reboot of all (P23), and has every acknowledged write (P5).
  */
 public final class MembershipRun {
 
   private static final long FAULTS_NS = 90 * SECOND;
+
+  /** Half of the seeds go on for so long after the usual faults, and lose several disks at once. */
+  private static final long DISASTERS_NS = 70 * SECOND;
 
   /** Newcomers join one after another, and a stalled one is dropped after five minutes. */
   private static final long CONVERGE_NS = 600 * SECOND;
@@ -54,40 +50,56 @@ public final class MembershipRun {
   private static final long TICK_NS = 200 * MS;
   private static final int MOST_SERVERS = 5;
 
-  /** A member keeps up if it has applied what was committed so many ticks before. */
-  private static final int LAG_TICKS = 25;
+  /** The initial-cluster-state of all servers. */
+  enum State {
+    NEW,
+    AUTO,
+    JOIN
+  }
 
   final World world;
-  final boolean auto;
+  final State state;
   final SortedMap<String, List<String>> founders = new TreeMap<>();
+
+  /** The machines that the name service knows, the founders first. */
+  final List<Server> servers = new ArrayList<>();
 
   /** The loop of the supervisors, of the faults, and of the calls between servers. */
   final SimLoop loop;
 
+  final ServerNetwork network;
+  final MembershipInvariants invariants;
+
   private final SplittableRandom random;
-  private final List<Server> servers = new ArrayList<>();
+  private final Runbook runbook;
+  private final boolean hasDisasters;
+
+  /** Machines with the name and the peer URL of a server, and an empty disk. */
+  private final List<Server> emptyCopies = new ArrayList<>();
+
+  /** Images of disks, which a machine with another name and address may start from. */
+  private final List<Disk> fullCopies = new ArrayList<>();
+
   private final Map<Server, Disk> lostDisks = new LinkedHashMap<>();
-  private final Set<Long> lostIds = new HashSet<>();
-  private final Set<Server> cutOff = new HashSet<>();
-  private final Map<Server, Long> downUntilNs = new HashMap<>();
-  private final Map<Server, Long> stalledUntilNs = new HashMap<>();
-  private final Map<Server, Long> laggedNs = new HashMap<>();
-  private final Map<Long, Long> heardDirectories = new HashMap<>();
-  private final Set<Long> formerVoters = new HashSet<>();
-  private final List<Long> commitIndexes = new ArrayList<>();
-  private final Set<String> acknowledged = new TreeSet<>();
-  private long clusterId;
+  private int machineCount;
+  private int writeCount;
+  private boolean hasStalled;
   private boolean calm;
 
   private MembershipRun(World world) {
     this.world = world;
     this.random = world.random.split();
-    this.auto = world.seed % 4 != 0;
+    this.state =
+        List.of(State.NEW, State.AUTO, State.JOIN, State.AUTO).get(Math.floorMod(world.seed, 4));
+    this.hasDisasters = state != State.NEW && random.nextBoolean();
     this.loop = world.scheduler.loop("servers");
+    this.network = new ServerNetwork(this);
+    this.invariants = new MembershipInvariants(this);
+    this.runbook = new Runbook(this);
     world.members().forEach(world::bury); // the servers bring their own
     for (int i = 0; i < world.settings.voters(); i++) {
       Server founder = addServer();
-      founders.put(founder.name(), List.of(founder.url));
+      founders.put(founder.name, List.of(founder.url));
     }
     world.network.accepts = this::accepts;
   }
@@ -119,20 +131,31 @@ public final class MembershipRun {
 
   private void all() {
     try {
-      servers.forEach(server -> downUntilNs.put(server, random.nextLong(5 * SECOND)));
+      servers.forEach(server -> server.downUntilNs = random.nextLong(5 * SECOND));
       loop.execute(this::tick);
       loop.execute(this::faultLater);
+      runbook.start();
+      if (hasDisasters) { // the worst one needs a cluster that has grown
+        addServer();
+      }
       world.run(FAULTS_NS);
+      if (hasDisasters) {
+        loop.execute(this::disaster);
+        world.run(DISASTERS_NS);
+      }
       heal();
       world.await("every server votes", CONVERGE_NS, this::allVote);
+      servers.forEach(server -> server.crash(true));
+      world.await("every server votes after a reboot", CONVERGE_NS, this::allVote);
       servers.forEach(this::checkWrites);
     } finally {
-      lostDisks.values().forEach(MembershipRun::close);
+      lostDisks.values().forEach(Disk::close);
     }
   }
 
   private Server addServer() {
-    Server server = new Server(this, servers.size() + 1);
+    machineCount++;
+    Server server = new Server(this, machineCount, machineCount);
     servers.add(server);
     return server;
   }
@@ -166,40 +189,7 @@ public final class MembershipRun {
     return lostDisks.containsKey(server);
   }
 
-  // The network.
-
-  boolean reaches(Server from, Server to) {
-    return cutOff.contains(from) == cutOff.contains(to);
-  }
-
-  /** Sends a request and its answer, either of which may be lost. */
-  <T> Future<T> call(
-      Server from,
-      SimLoop caller,
-      @Nullable Server to,
-      long timeoutNs,
-      Function<Server, Future<T>> serve) {
-    Promise<T> answer = caller.promise();
-    caller.timer(timeoutNs, () -> answer.tryFail("no answer in time"));
-    if (to != null) {
-      pass(
-          from,
-          to,
-          () ->
-              serve
-                  .apply(to)
-                  .onComplete(
-                      value -> pass(to, from, () -> answer.tryComplete(value)),
-                      cause -> pass(to, from, () -> answer.tryFail(cause))));
-    }
-    return answer.future();
-  }
-
-  private void pass(Server from, Server to, Runnable task) {
-    if (reaches(from, to) && (calm || random.nextInt(100) >= world.settings.lossPercent())) {
-      loop.timer(1 + random.nextLong(world.settings.delayNs()), task);
-    }
-  }
+  // The connections of Raft.
 
   /** A message of Raft needs the connection of a running process, which has greeted. */
   private boolean accepts(Network.Link link) {
@@ -208,35 +198,34 @@ public final class MembershipRun {
     if (from == null || to == null || !connect(from, to)) {
       return false;
     }
-    long directory = from.disk.ids.getOwn();
-    that(
-        heardDirectories.computeIfAbsent(link.from(), id -> directory) == directory,
-        () -> "R30 member " + link.from() + " is heard from a second data directory");
+    invariants.heard(link.from(), from.disk.ids.getOwn());
     return true;
   }
 
   private boolean connect(Server from, Server to) {
-    return from.process() != null && reaches(from, to) && to.greetedBy(from);
+    return from.process() != null && network.reaches(from, to) && to.greetedBy(from);
   }
 
   // What goes on all the time.
 
   private void tick() {
-    commitIndexes.add(world.reference.last().index());
-    for (Server server : servers) {
-      long startNs =
-          Math.max(downUntilNs.getOrDefault(server, 0L), stalledUntilNs.getOrDefault(server, 0L));
-      if (!server.up() && world.nowNs() >= startNs) {
+    for (Server server : machines()) {
+      if (!server.up() && world.nowNs() >= server.downUntilNs) {
         server.start();
       }
+      Server.Running process = server.process();
+      server.disk.hasData |= process != null && process.life().raft.view().appliedIndex() > 0;
       pingOthers(server);
-      observeLag(server);
     }
-    checkRemovals();
+    invariants.tick();
     if (!calm && !world.members().isEmpty()) {
-      write(world.anyMember(), "key-" + commitIndexes.size());
+      write(world.anyMember(), "key-" + writeCount++);
     }
     loop.timer(TICK_NS, this::tick);
+  }
+
+  private List<Server> machines() {
+    return Stream.concat(servers.stream(), emptyCopies.stream()).toList();
   }
 
   private void pingOthers(Server server) {
@@ -259,7 +248,7 @@ public final class MembershipRun {
         PutResponse.parser(),
         answer -> {
           if (answer.ok()) {
-            acknowledged.add(key);
+            invariants.acknowledged(key);
           }
         });
   }
@@ -278,7 +267,7 @@ public final class MembershipRun {
   }
 
   private void fault(Server victim) {
-    switch (random.nextInt(13)) {
+    switch (random.nextInt(15)) {
       case 0, 1 -> crash(victim, random.nextBoolean());
       case 2 -> {
         if (random.nextInt(3) == 0) {
@@ -288,26 +277,34 @@ public final class MembershipRun {
       }
       case 3 -> {
         world.fault("partition");
-        servers.stream().filter(server -> random.nextBoolean()).forEach(cutOff::add);
-        loop.timer(random.nextLong(8 * SECOND), cutOff::clear);
+        network.partition(machines().stream().filter(server -> random.nextBoolean()).toList());
+        invariants.partitioned();
+        loop.timer(random.nextLong(8 * SECOND), () -> network.partition(List.of()));
       }
       case 4 -> slowDown(victim);
-      case 10, 11 -> learner().ifPresent(this::slowDown);
-      case 5 -> {
-        if (auto && servers.size() < MOST_SERVERS) {
+      case 5, 6 -> learner().ifPresent(this::slowDown);
+      case 7 -> {
+        if (state != State.NEW && servers.size() < MOST_SERVERS) {
           world.count("newcomer started");
           addServer();
         }
       }
-      case 6, 7, 8 -> emptyDisk(victim);
-      case 9 -> learner().ifPresent(this::stall);
+      case 8, 9, 10 -> emptyDisk(victim);
+      case 11 -> learner().ifPresent(this::stall);
+      case 12 -> startEmptyCopy(victim);
+      case 13 -> copyDisk(victim);
       default -> {}
     }
   }
 
   private void crash(Server victim, boolean powerLoss) {
     victim.crash(powerLoss);
-    downUntilNs.put(victim, world.nowNs() + random.nextLong(6 * SECOND));
+    keepDown(victim, random.nextLong(6 * SECOND));
+    startFullCopies(victim);
+  }
+
+  private void keepDown(Server server, long forNs) {
+    server.downUntilNs = Math.max(server.downUntilNs, world.nowNs() + forNs);
   }
 
   private Optional<Server> learner() {
@@ -325,30 +322,114 @@ public final class MembershipRun {
 
   /** Keeps a learner down for longer than the leader waits for it, also after the other faults. */
   private void stall(Server learner) {
-    if (stalledUntilNs.isEmpty() && world.nowNs() > FAULTS_NS * 3 / 4) { // it blocks all others
+    // It blocks all others, so it comes late, and in no run that needs them for a disaster.
+    if (!hasStalled && !hasDisasters && world.nowNs() > FAULTS_NS * 3 / 4) {
+      hasStalled = true;
       world.fault("learner stalled");
       learner.crash(true);
-      stalledUntilNs.put(learner, world.nowNs() + STALL_NS);
+      keepDown(learner, STALL_NS);
     }
   }
 
+  // Copies.
+
+  /** The name service still points to the original. */
+  private void startEmptyCopy(Server original) {
+    if (state != State.NEW && original.disk.hasData && emptyCopies.size() < 2) {
+      world.fault("empty copy started");
+      emptyCopies.add(new Server(this, ++machineCount, original.number));
+    }
+  }
+
+  /** The copy of a cluster's only member is a cluster of its own, and is not refused. */
+  private void copyDisk(Server original) {
+    Server.Running process = original.process();
+    if (process != null && process.life().raft.view().members().voters().size() > 1) {
+      fullCopies.add(original.disk.copy(world));
+    }
+  }
+
+  /** While the original is connected, the others would refuse its copy anyway. */
+  private void startFullCopies(Server original) {
+    Member member = original.disk.member;
+    for (Disk image : fullCopies) {
+      if (member != null && image.member != null && image.member.id == member.id) {
+        world.fault("full copy started");
+        machineCount++;
+        Server clone = new Server(this, machineCount, machineCount);
+        clone.disk = image;
+        if (!clone.refusesItsDisk()) {
+          image.member.answerFor(member);
+          original.swapDisk(original.emptyDisk()).close();
+          world.putIn(image.member);
+          servers.add(clone);
+          clone.start();
+          return;
+        }
+      }
+    }
+  }
+
+  /** Switches off the machines that were copied. */
+  void removeCopies() {
+    emptyCopies.forEach(copy -> copy.crash(true));
+    emptyCopies.clear();
+    fullCopies.clear();
+  }
+
+  // Lost disks.
+
+  /** The member of an empty disk refuses force-new-cluster, so the operator removes that. */
+  void loseDisk(Server victim) {
+    world.trace.note("server %d loses its disk", victim.number);
+    invariants.diskLost(victim.memberId());
+    Disk former = lostDisks.put(victim, victim.swapDisk(victim.emptyDisk()));
+    if (former != null) {
+      former.close();
+    }
+    victim.forceFlag = false;
+  }
+
+  /** Empties a disk without which the cluster can go on. */
   private void emptyDisk(Server victim) {
-    if (auto ? !keepsMajorityWithout(victim) : !mayLoseFixedId(victim)) {
+    if (state == State.NEW ? !mayLoseFixedId(victim) : !keepsMajorityWithout(List.of(victim))) {
       return;
     }
     world.fault("disk emptied");
-    world.trace.note("server %d loses its disk", victim.number);
-    lostIds.add(victim.memberId());
-    Disk former = lostDisks.put(victim, victim.swapDisk(victim.emptyDisk()));
-    if (former != null) {
-      close(former);
-    }
+    loseDisk(victim);
     if (random.nextBoolean()) { // the power fails, and the emptied member is the first to start
       for (Server server : servers) {
-        server.crash(true);
-        downUntilNs.put(server, world.nowNs() + random.nextLong(4 * SECOND, 8 * SECOND));
+        if (!server.equals(victim)) {
+          server.crash(true);
+          keepDown(server, random.nextLong(4 * SECOND, 8 * SECOND));
+        }
       }
-      downUntilNs.remove(victim);
+    }
+  }
+
+  /** Empties the disks of all founders, or any set of disks. The machines return one by one. */
+  private void disaster() {
+    if (calm) {
+      return;
+    }
+    loop.timer(random.nextLong(20 * SECOND, 60 * SECOND), this::disaster);
+    if (runbook.isRecovering() || !invariants.anyAcknowledged()) {
+      return;
+    }
+    List<Server> newcomers = servers.subList(founders.size(), servers.size());
+    boolean ofFounders =
+        newcomers.stream().anyMatch(it -> it.disk.hasData) && random.nextInt(4) > 0;
+    List<Server> victims =
+        servers.stream()
+            .filter(server -> ofFounders ? founders.containsKey(server.name) : random.nextBoolean())
+            .toList();
+    world.fault(ofFounders ? "all founders lost" : "disks lost");
+    if (!victims.isEmpty() && !keepsMajorityWithout(victims)) {
+      runbook.recoverLater();
+    }
+    for (Server victim : victims) {
+      loseDisk(victim);
+      keepDown(victim, random.nextLong(random.nextBoolean() ? 5 * SECOND : 25 * SECOND));
     }
   }
 
@@ -356,17 +437,20 @@ public final class MembershipRun {
    * Whether a majority of disks survives among the voters, also by the older table of a lagging
    * member, and also after a promotion that is under way.
    */
-  private boolean keepsMajorityWithout(Server victim) {
+  private boolean keepsMajorityWithout(List<Server> victims) {
+    if (runbook.isRecovering()) {
+      return false;
+    }
     if (servers.stream().filter(server -> server.disk.member != null).count() < 2) {
       // A founder may have answered with its id already. Only one that has founded is kept.
-      return lostIds.isEmpty() && victim.disk.member == null;
+      return !invariants.anyDiskLost() && victims.size() == 1 && victims.get(0).disk.member == null;
     }
     long oldest = Long.MAX_VALUE;
     for (Server server : servers) {
       Server.Running process = server.process();
-      if (process != null && !server.equals(victim)) {
+      if (process != null && !victims.contains(server)) {
         oldest = Math.min(oldest, process.life().log.commitIndex());
-      } else if (server.disk.member != null && !server.equals(victim)) {
+      } else if (server.disk.member != null && !victims.contains(server)) {
         oldest = 0;
       }
     }
@@ -374,7 +458,7 @@ public final class MembershipRun {
     List<List<Long>> tables = new ArrayList<>(world.reference.voters(Math.min(oldest, last), last));
     tables.add(world.reference.members().list().stream().map(member -> member.getID()).toList());
     for (List<Long> ids : tables) {
-      long lost = ids.stream().filter(id -> isLost(id) || id == victim.memberId()).count();
+      long lost = ids.stream().filter(id -> isLost(id, victims)).count();
       if (!ids.isEmpty() && 2 * lost >= ids.size()) {
         return false;
       }
@@ -382,8 +466,9 @@ public final class MembershipRun {
     return last > 0;
   }
 
-  private boolean isLost(long id) {
-    return servers.stream().noneMatch(server -> server.memberId() == id);
+  private boolean isLost(long id, List<Server> victims) {
+    return servers.stream()
+        .noneMatch(server -> server.memberId() == id && !victims.contains(server));
   }
 
   /** A member is recognized by those that have heard of it. */
@@ -392,68 +477,18 @@ public final class MembershipRun {
         && servers.stream().allMatch(server -> server.disk.ids.containsServed(victim.number));
   }
 
-  private static void close(Disk disk) {
-    if (disk.member != null) {
-      disk.member.engines.closeAll();
-    }
-  }
+  // The end.
 
+  /** The empty copies go on asking. */
   private void heal() {
     calm = true;
-    cutOff.clear();
-    downUntilNs.clear();
+    network.calm();
     world.injector.calm();
-    if (!auto) {
-      lostDisks.forEach((server, disk) -> close(server.swapDisk(disk)));
+    world.await("the operator recovers the cluster", CONVERGE_NS, () -> !runbook.isRecovering());
+    if (state == State.NEW) {
+      lostDisks.forEach((server, disk) -> server.swapDisk(disk).close());
       lostDisks.clear();
     }
-  }
-
-  // Checks.
-
-  void placed(Server server, Place place) {
-    checkInListener(
-        clusterId == 0 || clusterId == place.clusterId(),
-        "R31 server " + server.number + " takes a place in a second cluster");
-    checkInListener(
-        !place.founding() || place.members().size() == founders.size(),
-        "R31 server " + server.number + " founds a cluster without all founders");
-    clusterId = place.clusterId();
-    world.count(place.founding() ? "founder placed" : "newcomer placed");
-  }
-
-  private void observeLag(Server server) {
-    Server.Running process = server.process();
-    long due = commitIndexes.get(Math.max(0, commitIndexes.size() - 1 - LAG_TICKS));
-    if (process == null || process.life().raft.view().appliedIndex() < due) {
-      laggedNs.put(server, world.nowNs());
-    }
-  }
-
-  /** The bound leaves room for the drift of clocks. */
-  void asksToVote(Server server) {
-    world.count("asks to vote");
-    checkInListener(
-        world.nowNs() - laggedNs.getOrDefault(server, 0L) >= 9 * SECOND,
-        "R33 server " + server.number + " asks to vote, and has not kept up");
-  }
-
-  /** Fails in a task of its own, since a future may catch the error of its listener. */
-  private void checkInListener(boolean holds, String message) {
-    loop.execute(() -> that(holds, message));
-  }
-
-  private void checkRemovals() {
-    MemberTable members = world.reference.members();
-    formerVoters.addAll(members.voters());
-    for (long id : formerVoters) {
-      that(
-          !members.wasRemoved(id) || lostIds.contains(id),
-          () -> "R32 voter " + id + " is removed, and still has its disk");
-    }
-    that(
-        members.voters().size() <= servers.size(),
-        "R32 a successor votes beside the voter that it replaces");
   }
 
   private boolean allVote() {
@@ -489,8 +524,8 @@ public final class MembershipRun {
           });
       world.await("a read ends", CONVERGE_NS, world.transport::isIdle);
     }
-    Set<String> missing = new TreeSet<>(acknowledged);
-    replies.get(0).getKvsList().forEach(pair -> missing.remove(pair.getKey().toStringUtf8()));
-    that(missing.isEmpty(), "P5 server " + server.number + " lacks " + missing);
+    invariants.checkWrites(
+        server,
+        replies.get(0).getKvsList().stream().map(pair -> pair.getKey().toStringUtf8()).toList());
   }
 }

@@ -7,13 +7,21 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.FoundCluster;
+import io.mooring.api.internalpb.InitAnswer;
+import io.mooring.api.internalpb.InitRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.log.SegmentLog;
 import io.mooring.machine.View;
 import io.mooring.machine.cluster.MemberIds;
+import io.mooring.membership.ClusterAnnouncer;
 import io.mooring.membership.ClusterSearch;
+import io.mooring.membership.CopyDecision;
+import io.mooring.membership.CopyDecision.Location;
+import io.mooring.membership.ForceDecision;
+import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.membership.JoinService;
 import io.mooring.membership.LeaderDecision;
 import io.mooring.membership.Newcomer;
@@ -24,6 +32,7 @@ import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.core.Configuration;
+import io.mooring.sim.cluster.MembershipRun.State;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.util.List;
@@ -31,9 +40,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server of a {@link MembershipRun}: an address, a disk that may be emptied, and a supervisor
- * that starts its member with the same flags each time. It connects {@link ClusterSearch}, {@link
- * JoinService}, {@link Promotion} and {@link DirectoryGuard} as the {@code member} package does.
+ * A server of a {@link MembershipRun}: an address, a disk that may be emptied or copied, and a
+ * supervisor that starts its member with the same flags each time. It connects the classes of the
+ * package {@code membership} and the {@link DirectoryGuard} as the {@code member} package does.
  */
 final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
@@ -41,11 +50,19 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   private static final long ELECTION_TIMEOUT_NS = Settings.SECOND;
 
   final int number;
+  final String name;
   final String url;
   private final MembershipRun run;
   private final World world;
 
   Disk disk;
+
+  /** The setting force-new-cluster. */
+  boolean forceFlag;
+
+  /** The supervisor starts no process before this time. */
+  long downUntilNs;
+
   private @Nullable Search search;
   private @Nullable Running process;
 
@@ -54,6 +71,11 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     DirectoryIds ids;
     long clusterId;
     KnownCluster met = KnownCluster.getDefaultInstance();
+    List<String> formerPeers = List.of();
+    PreviousStart previousStart = PreviousStart.WITHOUT_FLAG;
+
+    /** Where it has started last; null before the first start of its member. */
+    @Nullable Location location;
 
     /** Null until the server has found its place. */
     @Nullable Member member;
@@ -61,32 +83,56 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     /** Whether it has joined by itself, and has never asked to vote. */
     boolean joining;
 
+    /** Whether its member is known to have applied an entry. */
+    boolean hasData;
+
+    /** Whether {@code mooring recover} has run on it since its last start. */
+    boolean recovered;
+
     Disk(long id) {
       ids = DirectoryIds.newBuilder().setOwn(id).build();
+    }
+
+    Disk copy(World world) {
+      Disk copy = new Disk(ids.getOwn());
+      copy.ids = ids;
+      copy.clusterId = clusterId;
+      copy.previousStart = previousStart;
+      copy.location = location;
+      copy.member = world.copy(Objects.requireNonNull(member));
+      return copy;
+    }
+
+    void close() {
+      if (member != null) {
+        member.engines.closeAll();
+      }
     }
   }
 
   /** A process that looks for its place. */
-  private record Search(SimLoop loop, ClusterSearch search) {}
+  record Search(SimLoop loop, ClusterSearch search) {}
 
   /** A process that has its place. */
   record Running(Incarnation life, DirectoryGuard guard, JoinService newcomers) {}
 
-  Server(MembershipRun run, int number) {
+  /**
+   * Creates a server with an empty disk.
+   *
+   * @param settingsNumber of the server whose name and peer URL it has; usually its own
+   */
+  Server(MembershipRun run, int number, int settingsNumber) {
     this.run = run;
     this.world = run.world;
     this.number = number;
-    this.url = World.peerUrl(number);
+    this.name = "m" + settingsNumber;
+    this.url = World.peerUrl(settingsNumber);
     this.disk = emptyDisk();
-  }
-
-  String name() {
-    return "m" + number;
   }
 
   /** The id that the member has or is going to have. */
   long memberId() {
-    return run.auto ? MemberIds.automatic(disk.ids.getOwn()) : number;
+    return run.state != State.NEW ? MemberIds.automatic(disk.ids.getOwn()) : number;
   }
 
   /** Returns the process, if it runs and has its place. */
@@ -94,12 +140,26 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     return process != null && process.life.equals(process.life.member.life()) ? process : null;
   }
 
+  /** Returns the process, if it runs and looks for its place. */
+  @Nullable Search search() {
+    return search;
+  }
+
+  /** Whether a start is refused, since the disk is a copy of another server's. */
+  boolean refusesItsDisk() {
+    return disk.location != null && CopyDecision.isCopy(disk.location, false, location(), "");
+  }
+
+  private Location location() {
+    return new Location(name, List.of(url));
+  }
+
   boolean up() {
     return search != null || process() != null;
   }
 
   void start() {
-    if (disk.member == null && !run.auto) {
+    if (disk.member == null && run.state == State.NEW) {
       disk.member = world.add(memberId(), null);
       disk.member.founding = foundingEntry(run.fixedFounders());
     }
@@ -140,20 +200,19 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
   /** Takes back a start that has promised nothing. */
   void beginAnew() {
-    Member old = swapDisk(emptyDisk()).member;
-    if (old != null) {
-      old.engines.closeAll();
-    }
+    Disk old = swapDisk(emptyDisk());
+    disk.met = old.met;
+    old.close();
   }
 
   private void startSearch() {
     var self =
         io.mooring.api.etcdserverpb.Member.newBuilder()
             .setID(memberId())
-            .setName(name())
+            .setName(name)
             .addPeerURLs(url);
     SimLoop loop = world.scheduler.loop("search-" + number);
-    Newcomer newcomer = new Newcomer(self.build(), 0, run.founders, TOKEN, false);
+    Newcomer newcomer = new Newcomer(self.build(), 0, run.founders, TOKEN, run.state == State.JOIN);
     search =
         new Search(
             loop,
@@ -170,7 +229,10 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
       return;
     }
     world.trace.note("server %d takes place %d", number, place.memberId());
-    run.placed(this, place);
+    if (!run.invariants.placed(this, place)) {
+      beginAnew();
+      return;
+    }
     Configuration joining = new Configuration(ids(place, false), List.of(), ids(place, true));
     Member member = world.add(place.memberId(), place.founding() ? null : joining);
     member.founding = place.founding() ? foundingEntry(place.members()) : null;
@@ -180,7 +242,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     // As on a real disk, the place is taken before the member connects.
     run.loop.execute(
         () -> {
-          if (!up()) {
+          if (!up() && world.nowNs() >= downUntilNs) {
             start();
           }
         });
@@ -200,6 +262,8 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   }
 
   private void startMember(Member member) {
+    that(!refusesItsDisk(), "server " + number + " takes its own disk for a copy");
+    member.onOpen = log -> opened(member, log);
     world.start(member);
     Incarnation life = member.life();
     if (life == null) {
@@ -209,22 +273,56 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
         new JoinService(
             life.peerLoop,
             member.id,
-            new LeaderDecision.Rules(disk.clusterId, run.auto, Newcomer.tokenDigest(TOKEN), 1),
+            new LeaderDecision.Rules(
+                disk.clusterId, run.state != State.NEW, Newcomer.tokenDigest(TOKEN), 1),
             life.raft,
             new Links(life),
             id -> world.member(id) != null && world.network.receives(memberOf(id)),
-            (to, newcomerId, timeoutNs) ->
-                run.call(
-                    this,
-                    life.peerLoop,
-                    run.serverAt(to),
-                    timeoutNs,
-                    other ->
-                        other.answer(
-                            DescribeCluster.newBuilder().setNewcomerId(newcomerId).build())),
+            (to, newcomerId, timeoutNs) -> probe(life, to, newcomerId, timeoutNs),
             ELECTION_TIMEOUT_NS);
     process = new Running(life, new DirectoryGuard(member.id, disk.ids, this), newcomers);
     life.peerLoop.execute(() -> awaitServing(life));
+    if (run.state != State.NEW) {
+      announce(life);
+    }
+  }
+
+  private void opened(Member member, SegmentLog log) {
+    if (disk.recovered || ForceDecision.acts(forceFlag, disk.previousStart)) {
+      run.invariants.recovers(this, log);
+      disk.formerPeers =
+          world.reference.members().list().stream()
+              .flatMap(former -> former.getPeerURLsList().stream())
+              .toList();
+      var alone = io.mooring.api.etcdserverpb.Member.newBuilder().setID(member.id).addPeerURLs(url);
+      FoundCluster.Builder forced = FoundCluster.newBuilder().addMembers(alone).setForce(true);
+      InitialEntries.force(log, member.id, Command.newBuilder().setFoundCluster(forced).build());
+      disk.recovered = false;
+      disk.joining = false;
+    } else if (forceFlag) {
+      world.count("force flag ignored");
+    }
+    disk.previousStart = PreviousStart.of(forceFlag);
+    disk.location = location();
+  }
+
+  /** TCP would repeat a lost packet in time, so only a partition stops these calls. */
+  private void announce(Incarnation life) {
+    KnownCluster self =
+        KnownCluster.newBuilder().setClusterId(disk.clusterId).addPeerUrls(url).build();
+    ClusterAnnouncer.Call call =
+        (to, request, timeoutNs) ->
+            run.network.callWithoutLoss(
+                this, life.peerLoop, to, timeoutNs, other -> other.answer(request));
+    new ClusterAnnouncer(
+            life.peerLoop, self, TOKEN, () -> life.raft.view().members(), call, ELECTION_TIMEOUT_NS)
+        .start(run.founders.values().stream().flatMap(List::stream).toList(), disk.formerPeers);
+  }
+
+  private Future<ClusterDescription> probe(
+      Incarnation life, String to, long newcomerId, long timeoutNs) {
+    DescribeCluster request = DescribeCluster.newBuilder().setNewcomerId(newcomerId).build();
+    return run.network.call(this, life.peerLoop, to, timeoutNs, other -> other.answer(request));
   }
 
   private Member memberOf(long id) {
@@ -247,15 +345,16 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   }
 
   private Future<JoinAnswer> askForPromotion(Incarnation life, long leaderId) {
-    run.asksToVote(this);
+    run.invariants.asksToVote(this);
     disk.joining = false;
-    return run.call(
+    Server leader = run.serverOf(leaderId);
+    return run.network.call(
         this,
         life.peerLoop,
-        run.serverOf(leaderId),
+        leader == null ? "" : leader.url,
         2 * ELECTION_TIMEOUT_NS,
-        leader ->
-            leader.asLeader(
+        other ->
+            other.asLeader(
                 (newcomers, deadlineNs) -> newcomers.promote(life.member.id, deadlineNs)));
   }
 
@@ -264,20 +363,27 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   @Override
   public Future<ClusterDescription> describe(String to, DescribeCluster request, long timeoutNs) {
     SimLoop loop = Objects.requireNonNull(search).loop;
-    return run.call(this, loop, run.serverAt(to), timeoutNs, other -> other.answer(request));
+    return run.network.call(this, loop, to, timeoutNs, other -> other.answer(request));
   }
 
   @Override
   public Future<JoinAnswer> join(String to, JoinRequest request, long timeoutNs) {
-    return run.call(
+    return run.network.call(
         this,
         Objects.requireNonNull(search).loop,
-        run.serverAt(to),
+        to,
         timeoutNs,
         other -> other.asLeader((newcomers, endNs) -> newcomers.join(request, false, endNs)));
   }
 
   // What other servers bring about.
+
+  /** Takes the request of {@code mooring init}. */
+  Future<InitAnswer> init() {
+    InitRequest request =
+        InitRequest.newBuilder().setTokenDigest(Newcomer.tokenDigest(TOKEN)).build();
+    return search == null ? Future.failedFuture("not waiting") : search.search.init(request, false);
+  }
 
   private Future<ClusterDescription> answer(DescribeCluster request) {
     Running running = process();
@@ -364,7 +470,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     Disk refused = disk;
     run.loop.execute(
         () -> {
-          if (disk.equals(refused) && (refused.joining || !run.auto)) {
+          if (disk.equals(refused) && (refused.joining || run.state == State.NEW)) {
             beginAnew();
           }
         });
@@ -381,7 +487,9 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     @Override
     public long connectedNs(long id) {
       Server other = run.serverOf(id);
-      return other != null && other.process() != null && run.reaches(Server.this, other) ? 0 : -1;
+      return other != null && other.process() != null && run.network.reaches(Server.this, other)
+          ? 0
+          : -1;
     }
 
     @Override

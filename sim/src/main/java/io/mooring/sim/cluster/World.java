@@ -37,8 +37,8 @@ final class World implements AutoCloseable {
   final Settings settings;
   final SimScheduler scheduler;
   final Trace trace;
-  final ReferenceStore reference;
-  final RaftInvariants invariants;
+  ReferenceStore reference;
+  RaftInvariants invariants;
   final Network network;
   final Transport transport;
   final List<Client> clients = new ArrayList<>();
@@ -71,22 +71,7 @@ final class World implements AutoCloseable {
     this.settings = settings;
     scheduler = new SimScheduler(random.nextLong());
     trace = new Trace(scheduler::nowNs);
-    try {
-      Path directory = Files.createDirectories(root.resolve("reference"));
-      reference =
-          new ReferenceStore(
-              new MemoryEngineProvider()
-                  .open(
-                      EngineConfig.of(
-                          directory,
-                          cause -> {
-                            throw new AssertionError(cause);
-                          },
-                          new PinRegistry())),
-              this::nowNs);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    reference = newReference(root.resolve("reference"));
     invariants = new RaftInvariants(this);
     network = new Network(this);
     transport = new Transport(this);
@@ -106,6 +91,35 @@ final class World implements AutoCloseable {
     permissions = new PermissionClient(this);
     longLeaseHolder = new LongLeaseHolder(this);
     registry = new Registry(this);
+  }
+
+  private ReferenceStore newReference(Path directory) {
+    try {
+      EngineConfig config =
+          EngineConfig.of(
+              Files.createDirectories(directory),
+              cause -> {
+                throw new AssertionError(cause);
+              },
+              new PinRegistry());
+      return new ReferenceStore(new MemoryEngineProvider().open(config), scheduler::nowNs);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Forgets the history after an entry, as a recovery does. No member that has more of it may run
+   * again.
+   */
+  void rewind(long lastIndex) {
+    try (ReferenceStore former = reference) {
+      reference = newReference(root.resolve("reference-" + disks++));
+      for (long index = 1; index <= lastIndex; index++) {
+        reference.committed(former.entry(index));
+      }
+    }
+    invariants = new RaftInvariants(this);
   }
 
   static String peerUrl(long id) {
@@ -132,6 +146,15 @@ final class World implements AutoCloseable {
     Member made = new Member(this, id, root.resolve("member-" + id + "-" + disks++), joining);
     putIn(made);
     return made;
+  }
+
+  /** Returns a copy of a member's disk, as after a loss of power. It is not put in. */
+  Member copy(Member original) {
+    Member copy = new Member(this, original.id, root.resolve("copy-" + disks++), original.joining);
+    copy.founding = original.founding;
+    copy.disk = original.disk.crash();
+    copy.engines.copyFrom(original.engines);
+    return copy;
   }
 
   void putIn(Member member) {

@@ -23,6 +23,7 @@ class MembershipSimTest {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       MembershipRun.of(seed).forEach((event, count) -> counts.merge(event, count, Integer::sum));
     }
+    System.out.println("COUNTS " + counts);
     assertThat(counts)
         .containsKeys(
             "disk emptied",
@@ -30,6 +31,13 @@ class MembershipSimTest {
             "newcomer started",
             "newcomer dropped",
             "asks to vote",
+            "all founders lost",
+            "founder recovered",
+            "newcomer recovered",
+            "force flag ignored",
+            "init refused",
+            "empty copy started",
+            "full copy started",
             "installed",
             "partition",
             "power cut");

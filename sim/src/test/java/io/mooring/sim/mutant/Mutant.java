@@ -418,7 +418,52 @@ enum Mutant {
       "R33",
       "membership.Promotion",
       "if (nowNs - caughtUpNs > MAX_LAG_TIMEOUTS * electionTimeoutNs) {",
-      "if (nowNs == caughtUpNs) {");
+      "if (nowNs == caughtUpNs) {"),
+  RECOVERED_MEMBER_SILENT(
+      "a recovered member calls nobody, and the emptied founders ask only each other",
+      "R31",
+      "membership.ClusterAnnouncer",
+      "loop.execute(() -> urls.forEach(this::announce));",
+      ""),
+  MET_CLUSTER_FORGOTTEN(
+      "an empty member forgets at a restart that it has met the cluster",
+      "R31",
+      "membership.ClusterSearch",
+      "remember.accept(now);",
+      ""),
+  MET_CLUSTER_UNTOLD(
+      "an empty member that has met the cluster helps another to found a new one",
+      "R31",
+      "membership.ClusterSearch",
+      "KnownCluster told = request.getKnown();",
+      """
+      KnownCluster known = KnownCluster.getDefaultInstance();
+      KnownCluster told = request.getFoundingDigest().isEmpty() ? request.getKnown() : known;
+      """),
+  FOUNDING_WITHOUT_INIT(
+      "members with join found a cluster by themselves",
+      "R31",
+      "membership.NewcomerDecision",
+      "self.needsInit() && !findings.initRequested;",
+      "false;"),
+  REPLACEMENT_UNVERIFIED(
+      "the leader believes a newcomer that says it has a member's peer URL",
+      "R32",
+      "membership.LeaderDecision",
+      "if (!answersAt(urls, newcomer, probed)) {",
+      "if (urls.isEmpty()) {"),
+  FORCE_AT_EACH_START(
+      "force-new-cluster acts as long as it stays in the settings",
+      "R32",
+      "membership.ForceDecision",
+      "return flagSet && previous == PreviousStart.WITHOUT_FLAG;",
+      "return flagSet;"),
+  CLONE_ACCEPTED(
+      "a copy of a disk starts under another name and address while its original is down",
+      "R2|R3|R11",
+      "membership.CopyDecision",
+      "return refusedAsCopy ||",
+      "return refusedAsCopy &&");
 
   /** What the bug does, for readers. */
   final String description;

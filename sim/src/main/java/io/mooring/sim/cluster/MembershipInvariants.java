@@ -1,0 +1,254 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+import static io.mooring.sim.cluster.Settings.MS;
+import static io.mooring.sim.cluster.Settings.SECOND;
+
+import io.mooring.check.Change;
+import io.mooring.log.LogReader;
+import io.mooring.log.SegmentLog;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.raft.core.Entry;
+import io.mooring.sim.cluster.MembershipRun.State;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Checks a {@link MembershipRun}, beside the rules of Raft, which the {@link World} checks. It
+ * judges by what has happened to disks, processes and links, never by what a member believes.
+ *
+ * <pre>
+ *   R30  a member id is heard from one directory
+ *   R31  there is one cluster, unless the operator starts over
+ *   R32  no voter is removed whose disk is intact
+ *   R33  a newcomer keeps up before it asks to vote
+ *   P5   no acknowledged write is lost; a recovery loses only those that its survivor lacks
+ * </pre>
+ */
+final class MembershipInvariants {
+
+  /** A member keeps up if it has applied what was committed so many ticks before. */
+  private static final int LAG_TICKS = 25;
+
+  /** An empty server must learn of a member that reaches it for so long. It listens for 2 s. */
+  private static final long CONTACT_NS = 1_750 * MS;
+
+  /** The answers by which a founder decides, and a request of init, are younger than this. */
+  private static final long ROUND_NS = 2_600 * MS;
+
+  /** A running member that reaches an empty server. */
+  private record Contact(Server.Running member, Server.Search empty) {}
+
+  private final MembershipRun run;
+  private final World world;
+
+  private final Map<Long, Long> heardDirectories = new HashMap<>();
+  private final Set<Long> lostIds = new HashSet<>();
+  private final Set<Long> formerVoters = new HashSet<>();
+  private final Set<String> acknowledged = new TreeSet<>();
+  private final Map<Server, Long> laggedNs = new HashMap<>();
+
+  /** One for each tick. */
+  private final List<Long> commitIndexes = new ArrayList<>();
+
+  private Map<Contact, Long> contactSinceNs = Map.of();
+
+  /** Since when an empty disk must know of the cluster, by the member id that it stands for. */
+  private final Map<Long, Long> mustKnowSinceNs = new HashMap<>();
+
+  private long clusterId;
+  private long initNs = Long.MIN_VALUE;
+
+  MembershipInvariants(MembershipRun run) {
+    this.run = run;
+    this.world = run.world;
+  }
+
+  /** Observes the servers, and checks the member table. */
+  void tick() {
+    commitIndexes.add(world.reference.last().index());
+    run.servers.forEach(this::observeLag);
+    observeContacts();
+    MemberTable members = world.reference.members();
+    formerVoters.addAll(members.voters());
+    formerVoters.stream().filter(members::wasRemoved).forEach(this::checkRemoval);
+    that(
+        members.voters().size() <= run.servers.size(),
+        "R32 a successor votes beside the voter that it replaces");
+  }
+
+  // One directory for each id.
+
+  void heard(long memberId, long directory) {
+    that(
+        heardDirectories.computeIfAbsent(memberId, id -> directory) == directory,
+        () -> "R30 member " + memberId + " is heard from a second data directory");
+  }
+
+  // One cluster.
+
+  private void observeContacts() {
+    Map<Contact, Long> lasting = new HashMap<>();
+    for (Server empty : run.servers) {
+      for (Server other : run.servers) {
+        Server.Search search = empty.search();
+        Server.Running process = other.process();
+        if (search != null
+            && process != null
+            && other.disk.hasData
+            && run.network.reaches(other, empty)) {
+          Contact contact = new Contact(process, search);
+          long sinceNs = contactSinceNs.getOrDefault(contact, world.nowNs());
+          lasting.put(contact, sinceNs);
+          if (world.nowNs() - sinceNs >= CONTACT_NS) {
+            mustKnowSinceNs.putIfAbsent(empty.memberId(), world.nowNs());
+          }
+        }
+      }
+    }
+    contactSinceNs = lasting;
+  }
+
+  /** A partition may be over before the next tick, and still have stopped a call. */
+  void partitioned() {
+    contactSinceNs = Map.of();
+  }
+
+  void initRequested() {
+    initNs = world.nowNs();
+  }
+
+  /**
+   * Checks the place that a server takes.
+   *
+   * @return false for the second cluster that the manual warns of: all founders are empty, and no
+   *     member has reached any of them. The run undoes that one, and goes on with the first
+   */
+  boolean placed(Server server, Place place) {
+    String who = "R31 server " + server.number;
+    if (place.clusterId() != clusterId) {
+      checkInListener(place.founding(), who + " joins a second cluster");
+      checkInListener(
+          place.members().size() == run.founders.size(),
+          who + " founds a cluster without all founders");
+      checkInListener(
+          run.state != State.JOIN || initNs + 2 * ROUND_NS >= world.nowNs(),
+          who + " founds a cluster without init");
+      if (clusterId != 0) {
+        checkInListener(!anyFounderMustKnow(place), who + " founds a second cluster");
+        world.count("second cluster out of reach");
+        return false;
+      }
+      clusterId = place.clusterId();
+    }
+    world.count(place.founding() ? "founder placed" : "newcomer placed");
+    return true;
+  }
+
+  private boolean anyFounderMustKnow(Place place) {
+    long answeredNs = world.nowNs() - ROUND_NS;
+    return mustKnowSinceNs.containsKey(place.memberId())
+        || place.members().stream()
+            .anyMatch(it -> mustKnowSinceNs.getOrDefault(it.getID(), Long.MAX_VALUE) <= answeredNs);
+  }
+
+  /** All disks are lost, and the operator founds another cluster. */
+  void startsOver() {
+    clusterId = 0;
+    rewind(0);
+  }
+
+  // Removals.
+
+  void diskLost(long memberId) {
+    lostIds.add(memberId);
+  }
+
+  boolean anyDiskLost() {
+    return !lostIds.isEmpty();
+  }
+
+  private void checkRemoval(long voterId) {
+    that(
+        lostIds.contains(voterId),
+        () -> "R32 voter " + voterId + " is removed, and still has its disk");
+  }
+
+  /** A server is about to remove all others, and to go on from its own log. */
+  void recovers(Server server, SegmentLog log) {
+    world.reference.members().voters().stream()
+        .filter(id -> id != server.memberId())
+        .forEach(this::checkRemoval);
+    rewind(lastCommittedIn(log));
+  }
+
+  private long lastCommittedIn(SegmentLog log) {
+    long last = log.previous().index();
+    try (LogReader reader = log.reader(last + 1)) {
+      for (List<Entry> some = reader.next(1 << 16); !some.isEmpty(); some = reader.next(1 << 16)) {
+        for (Entry entry : some) {
+          if (entry.index() > world.reference.last().index()
+              || entry.term() != world.reference.entry(entry.index()).term()) {
+            return last;
+          }
+          last = entry.index();
+        }
+      }
+    }
+    return last;
+  }
+
+  private void rewind(long lastIndex) {
+    world.rewind(lastIndex);
+    commitIndexes.replaceAll(index -> Math.min(index, lastIndex));
+    acknowledged.retainAll(
+        world.reference.changes().stream().map(Change::key).collect(Collectors.toSet()));
+  }
+
+  // Promotions.
+
+  private void observeLag(Server server) {
+    Server.Running process = server.process();
+    long due = commitIndexes.get(Math.max(0, commitIndexes.size() - 1 - LAG_TICKS));
+    if (process == null || process.life().raft.view().appliedIndex() < due) {
+      laggedNs.put(server, world.nowNs());
+    }
+  }
+
+  /** The bound leaves room for the drift of clocks. */
+  void asksToVote(Server server) {
+    world.count("asks to vote");
+    checkInListener(
+        world.nowNs() - laggedNs.getOrDefault(server, 0L) >= 9 * SECOND,
+        "R33 server " + server.number + " asks to vote, and has not kept up");
+  }
+
+  // Writes.
+
+  void acknowledged(String key) {
+    acknowledged.add(key);
+  }
+
+  boolean anyAcknowledged() {
+    return !acknowledged.isEmpty();
+  }
+
+  void checkWrites(Server server, Collection<String> stored) {
+    Set<String> missing = new TreeSet<>(acknowledged);
+    stored.forEach(missing::remove);
+    that(missing.isEmpty(), "P5 server " + server.number + " lacks " + missing);
+  }
+
+  /** Fails in a task of its own, since a future may catch the error of its listener. */
+  private void checkInListener(boolean holds, String message) {
+    run.loop.execute(() -> that(holds, message));
+  }
+}

@@ -1,0 +1,109 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.Settings.SECOND;
+
+import io.mooring.sim.cluster.MembershipRun.State;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * The operator of a {@link MembershipRun}, who follows docs/cluster.md and tidies up nothing: a
+ * flag that was set stays, and a script repeats {@code mooring init} for ever.
+ */
+final class Runbook {
+
+  /** Longer than a round of a search, so no answer of the stopped members is still in use. */
+  private static final long LEAST_STOP_NS = 3 * SECOND;
+
+  private final MembershipRun run;
+  private final World world;
+  private final SplittableRandom random;
+
+  private boolean recovering;
+
+  Runbook(MembershipRun run) {
+    this.run = run;
+    this.world = run.world;
+    this.random = world.random.split();
+  }
+
+  /** Begins to run {@code mooring init} from time to time, if the servers need it. */
+  void start() {
+    if (run.state == State.JOIN) {
+      run.loop.timer(random.nextLong(12 * SECOND), this::init);
+    }
+  }
+
+  private void init() {
+    run.invariants.initRequested();
+    run.servers
+        .get(0)
+        .init()
+        .onSuccess(answer -> world.count(answer.hasRefusal() ? "init refused" : "init answered"));
+    start();
+  }
+
+  boolean isRecovering() {
+    return recovering;
+  }
+
+  /** Follows "When a majority is lost for good", after some time. */
+  void recoverLater() {
+    recovering = true;
+    run.loop.timer(random.nextLong(12 * SECOND), this::stopSurvivors);
+  }
+
+  /** Half of the time, the empty servers are restarted as well. */
+  private void stopSurvivors() {
+    boolean restartsEmpty = random.nextBoolean();
+    for (Server server : run.servers) {
+      if (server.disk.member == null && restartsEmpty) {
+        server.crash(false);
+        server.downUntilNs = 0;
+      } else if (server.disk.member != null) {
+        server.crash(false);
+        server.downUntilNs = Long.MAX_VALUE;
+      }
+    }
+    run.loop.timer(LEAST_STOP_NS + random.nextLong(8 * SECOND), this::recover);
+  }
+
+  /** Takes any survivor, also one that lags or is a learner. */
+  private void recover() {
+    recovering = false;
+    List<Server> survivors = run.servers.stream().filter(server -> server.disk.hasData).toList();
+    if (survivors.isEmpty()) {
+      startOver();
+      return;
+    }
+    Server chosen = survivors.get(random.nextInt(survivors.size()));
+    for (Server server : run.servers) {
+      if (server.disk.member != null && !server.equals(chosen)) {
+        startEmpty(server);
+      }
+    }
+    world.trace.note("server %d is recovered", chosen.number);
+    world.count(run.founders.containsKey(chosen.name) ? "founder recovered" : "newcomer recovered");
+    if (chosen.forceFlag || random.nextBoolean()) {
+      chosen.disk.recovered = true;
+    } else {
+      chosen.forceFlag = true;
+    }
+    chosen.crash(false);
+    chosen.downUntilNs = 0;
+    chosen.start();
+  }
+
+  /** Stops all servers, empties them, and lets them found a new cluster. */
+  private void startOver() {
+    world.count("started over");
+    run.removeCopies();
+    run.servers.forEach(this::startEmpty);
+    run.invariants.startsOver();
+  }
+
+  private void startEmpty(Server server) {
+    run.loseDisk(server);
+    server.downUntilNs = world.nowNs() + SECOND + random.nextLong(5 * SECOND);
+  }
+}

@@ -1,0 +1,89 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.simulated.SimScheduler.SimLoop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+
+/**
+ * The calls between the {@link Server}s of a {@link MembershipRun}, which go to peer URLs. The
+ * messages of Raft go to member ids, through the {@link Network}.
+ */
+final class ServerNetwork {
+
+  private final MembershipRun run;
+  private final Settings settings;
+  private final SplittableRandom random;
+  private final Set<Server> cutOff = new HashSet<>();
+  private boolean calm;
+
+  ServerNetwork(MembershipRun run) {
+    this.run = run;
+    this.settings = run.world.settings;
+    this.random = run.world.random.split();
+  }
+
+  /** Cuts these servers off from all others. */
+  void partition(Collection<Server> side) {
+    cutOff.clear();
+    cutOff.addAll(side);
+  }
+
+  /** Ends all faults for good. */
+  void calm() {
+    calm = true;
+    cutOff.clear();
+  }
+
+  boolean reaches(Server from, Server to) {
+    return cutOff.contains(from) == cutOff.contains(to);
+  }
+
+  /** Sends a request and its answer, either of which may be lost. */
+  <T> Future<T> call(
+      Server from, SimLoop caller, String url, long timeoutNs, Function<Server, Future<T>> serve) {
+    return call(from, caller, url, timeoutNs, serve, calm ? 0 : settings.lossPercent());
+  }
+
+  /** Sends a request and its answer, which only a partition stops. */
+  <T> Future<T> callWithoutLoss(
+      Server from, SimLoop caller, String url, long timeoutNs, Function<Server, Future<T>> serve) {
+    return call(from, caller, url, timeoutNs, serve, 0);
+  }
+
+  private <T> Future<T> call(
+      Server from,
+      SimLoop caller,
+      String url,
+      long timeoutNs,
+      Function<Server, Future<T>> serve,
+      int lossPercent) {
+    Promise<T> answer = caller.promise();
+    caller.timer(timeoutNs, () -> answer.tryFail("no answer in time"));
+    // Each machine resolves its own name to itself, also one that the name service does not know.
+    Server to = from.url.equals(url) ? from : run.serverAt(url);
+    if (to != null) {
+      pass(
+          from,
+          to,
+          lossPercent,
+          () ->
+              serve
+                  .apply(to)
+                  .onComplete(
+                      value -> pass(to, from, lossPercent, () -> answer.tryComplete(value)),
+                      cause -> pass(to, from, lossPercent, () -> answer.tryFail(cause))));
+    }
+    return answer.future();
+  }
+
+  private void pass(Server from, Server to, int lossPercent, Runnable task) {
+    if (reaches(from, to) && random.nextInt(100) >= lossPercent) {
+      run.loop.timer(1 + random.nextLong(settings.delayNs()), task);
+    }
+  }
+}
