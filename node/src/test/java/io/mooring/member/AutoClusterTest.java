@@ -298,6 +298,22 @@ class AutoClusterTest {
   }
 
   @Test
+  @Covers("R31")
+  void aRecoveredMemberCallsAFormerPeerThatReachesNoFounder() {
+    Machine d = machines.add("d");
+    Machine e = machines.add("e");
+    serve(a, b, c);
+    serve(d, e);
+    d.put("old");
+    List.of(a, b, c, d).forEach(Machine::kill);
+    e.loseDisk();
+    d.flags.put("force-new-cluster", "true");
+    serve(d);
+    serve(e);
+    assertThat(e.keys()).containsExactly("old");
+  }
+
+  @Test
   @Covers("R32")
   void theOperatorHasTheLastWord() {
     serve(a, b, c);

@@ -23,7 +23,6 @@ class MembershipSimTest {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       MembershipRun.of(seed).forEach((event, count) -> counts.merge(event, count, Integer::sum));
     }
-    System.out.println("COUNTS " + counts);
     assertThat(counts)
         .containsKeys(
             "disk emptied",

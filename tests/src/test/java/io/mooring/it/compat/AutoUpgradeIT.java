@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster that an earlier release has founded moves to initial-cluster-state auto, and back. */
+/**
+ * A cluster that an earlier release has founded moves to initial-cluster-state auto or join, and
+ * back.
+ */
 @Tag("long")
 class AutoUpgradeIT {
 
@@ -63,8 +66,8 @@ class AutoUpgradeIT {
     assertThat(emptied.awaitEnd()).isOne();
     assertThat(emptied.output()).contains("with another data directory");
 
-    start(2, current, "auto");
-    start(0, current, "auto").awaitOutput(READY);
+    start(2, current, "join");
+    start(0, current, "join").awaitOutput(READY);
     start(0, earlier, "new").awaitOutput(READY);
     members.get(1).kill9();
     assertThat(count(0)).as("read with the vote of the replacement").isOne();

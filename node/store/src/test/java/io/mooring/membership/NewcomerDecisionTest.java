@@ -1,0 +1,114 @@
+package io.mooring.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.KnownCluster;
+import io.mooring.api.testing.Covers;
+import io.mooring.membership.NewcomerDecision.Ask;
+import io.mooring.membership.NewcomerDecision.Findings;
+import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.membership.NewcomerDecision.Step;
+import io.mooring.membership.NewcomerDecision.Wait;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+@Covers("R31")
+class NewcomerDecisionTest {
+
+  private static final long OLD_CLUSTER = 7;
+  private static final Member A = member(1, "a");
+  private static final Member B = member(2, "b");
+  private static final Member C = member(3, "c");
+  private static final Member D = member(4, "d");
+
+  private final Map<String, ClusterDescription> answers = new TreeMap<>();
+  private KnownCluster known = KnownCluster.getDefaultInstance();
+  private boolean needsInit;
+  private boolean initRequested;
+
+  NewcomerDecisionTest() {
+    List.of(A, B, C).forEach(founder -> answer(founder, empty(founder)));
+  }
+
+  private static Member member(long id, String name) {
+    return Member.newBuilder().setID(id).setName(name).addPeerURLs("http://" + name + ":1").build();
+  }
+
+  private static ClusterDescription.Builder empty(Member member) {
+    return ClusterDescription.newBuilder().setNewcomer(member);
+  }
+
+  private static ClusterDescription.Builder leader(Member... members) {
+    return ClusterDescription.newBuilder()
+        .setClusterId(OLD_CLUSTER)
+        .setLeads(true)
+        .addAllMembers(List.of(members));
+  }
+
+  private void answer(Member from, ClusterDescription.Builder answer) {
+    answers.put(from.getPeerURLs(0), answer.build());
+  }
+
+  private void meetOldCluster() {
+    known = KnownCluster.newBuilder().setClusterId(OLD_CLUSTER).build();
+  }
+
+  private Step decide(Member self) {
+    SortedMap<String, List<String>> founders = new TreeMap<>();
+    List.of(A, B, C).forEach(it -> founders.put(it.getName(), it.getPeerURLsList()));
+    return NewcomerDecision.decide(
+        new Newcomer(self, 0, founders, "token", needsInit),
+        new Findings(answers, known, true, initRequested));
+  }
+
+  private void assertWaits(Member self, String reason) {
+    assertThat(decide(self))
+        .isInstanceOfSatisfying(Wait.class, wait -> assertThat(wait.reason()).contains(reason));
+  }
+
+  @Test
+  void withJoinTheFirstFounderFoundsOnlyOnRequestAndNeverBesideAKnownCluster() {
+    needsInit = true;
+    assertWaits(A, "waiting for mooring init");
+    assertWaits(D, "waits for mooring init");
+    initRequested = true;
+    assertThat(decide(A)).isInstanceOf(Place.class);
+    meetOldCluster();
+    assertWaits(A, "waiting for the members of cluster 7");
+  }
+
+  @Test
+  void everyFounderListensBeforeTheClusterIsFounded() {
+    answer(C, empty(C).setListening(true));
+    assertWaits(A, "all founders are there");
+    answer(C, empty(C));
+    assertThat(decide(A)).isInstanceOf(Place.class);
+  }
+
+  @Test
+  void aFounderThatMeetsTheOldClusterTooLateStaysOutOfTheNewOne() {
+    Place founded = (Place) decide(A);
+    answer(
+        A,
+        ClusterDescription.newBuilder()
+            .setClusterId(founded.clusterId())
+            .setAppliedIndex(1)
+            .addAllMembers(founded.members()));
+    assertThat(decide(B)).isInstanceOf(Place.class);
+    meetOldCluster();
+    assertWaits(B, "different clusters");
+  }
+
+  @Test
+  void aNewcomerDoesNotChooseBetweenARecoveredMemberAndTheOthersThatHaveReturned() {
+    answer(D, leader(D));
+    assertThat(decide(A)).isEqualTo(new Ask(OLD_CLUSTER, D.getPeerURLs(0)));
+    answer(B, leader(B, C, D));
+    assertWaits(A, "both lead");
+  }
+}
