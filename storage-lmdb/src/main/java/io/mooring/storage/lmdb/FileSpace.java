@@ -66,6 +66,22 @@ final class FileSpace {
     this.mapBytes = mapBytes;
   }
 
+  /** Refuses a file that lacks pages which are in use. Called before LMDB maps it. */
+  static void checkNotCut(Path directory) {
+    Path data = dataFile(directory);
+    try {
+      if (FreeList.isCut(data)) {
+        String advice = "; put the file back, or restore this member from the others or a backup";
+        throw new EngineException(
+            EngineException.Kind.CORRUPT,
+            data + " was cut to " + fileBytes(data) + " bytes" + advice,
+            null);
+      }
+    } catch (IOException e) {
+      throw new EngineException(EngineException.Kind.IO, "cannot read " + data + ": " + e, e);
+    }
+  }
+
   /** Returns the size of the map for a limit: the limit, unless the store has filled it. */
   static long mapBytes(Path directory, long limitBytes) {
     long fileBytes = fileBytes(dataFile(directory));

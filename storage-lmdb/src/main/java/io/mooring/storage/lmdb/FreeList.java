@@ -1,5 +1,6 @@
 package io.mooring.storage.lmdb;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -15,7 +16,8 @@ import java.util.Deque;
  *
  * <pre>
  *   page:    | number 8 | pad 2 | flags 2 | lower 2 | upper 2 | offset of each node 2 | ... nodes |
- *   meta:    | header 16 | ... | at 80: root of the tree 8 | ... | at 136: last page 8 | commit 8 |
+ *   meta:    | header 16 | magic 4 | ... | at 40: page size 4 | ... | at 80: root of the tree 8
+ *            | ... | at 136: last page 8 | commit 8 |
  *   branch:  | child, low 4, high 2 | key bytes 2 | key |
  *   leaf:    | value bytes 4 | flags 2 | key bytes 2 | key | value, or its first own page 8 |
  *   value:   | count 8 | number of each free page 8 |
@@ -30,9 +32,13 @@ final class FreeList {
   private static final int HEADER_BYTES = 16;
   private static final int BRANCH = 0x01;
 
+  private static final int MAGIC = 0xbeefc0de;
+  private static final int PAGE_BYTES_AT = 40;
+  private static final int MAX_PAGE_BYTES = 64 << 10;
   private static final int ROOT_AT = 80;
   private static final int LAST_PAGE_AT = 136;
   private static final int COMMIT_AT = 144;
+  private static final int META_BYTES = COMMIT_AT + Long.BYTES;
   private static final long NO_PAGE = -1;
 
   private static final int NODE_FLAGS_AT = 4;
@@ -69,6 +75,39 @@ final class FreeList {
     }
   }
 
+  /**
+   * Returns whether a file ends before a page that is in use, whose read would end the process with
+   * SIGBUS. A whole file may end before its last page, too: LMDB does not write a page that is
+   * freed in the transaction that took it. What is no file of LMDB is left for LMDB to refuse.
+   *
+   * @throws IOException also if the list is damaged
+   */
+  static boolean isCut(Path data) throws IOException {
+    if (data.toFile().length() < META_BYTES) {
+      return false;
+    }
+    try (RandomAccessFile file = new RandomAccessFile(data.toFile(), "r")) {
+      ByteBuffer first = new FreeList(file, 0).read(0, META_BYTES);
+      int pageBytes = first.getInt(PAGE_BYTES_AT);
+      return first.getInt(HEADER_BYTES) == MAGIC
+          && pageBytes >= META_BYTES
+          && pageBytes <= MAX_PAGE_BYTES
+          && new FreeList(file, pageBytes).usesPageFrom(file.length() / pageBytes);
+    } catch (EOFException e) {
+      return true;
+    } catch (IndexOutOfBoundsException | ArithmeticException e) {
+      throw new IOException("the list of free pages is damaged", e);
+    }
+  }
+
+  private boolean usesPageFrom(long page) throws IOException {
+    if (page > newestMeta().getLong(LAST_PAGE_AT)) {
+      return false;
+    }
+    readTree();
+    return free.nextClearBit(Math.toIntExact(page)) <= lastPage;
+  }
+
   private long pagesInRunsOf(long runPages) {
     long pages = 0;
     for (int start = free.nextSetBit(0); start >= 0; ) {
@@ -79,10 +118,14 @@ final class FreeList {
     return pages;
   }
 
-  private void readTree() throws IOException {
+  private ByteBuffer newestMeta() throws IOException {
     ByteBuffer first = read(0, pageBytes);
     ByteBuffer second = read(pageBytes, pageBytes);
-    ByteBuffer meta = first.getLong(COMMIT_AT) > second.getLong(COMMIT_AT) ? first : second;
+    return first.getLong(COMMIT_AT) > second.getLong(COMMIT_AT) ? first : second;
+  }
+
+  private void readTree() throws IOException {
+    ByteBuffer meta = newestMeta();
     lastPage = meta.getLong(LAST_PAGE_AT);
     Deque<Long> unread = new ArrayDeque<>();
     if (meta.getLong(ROOT_AT) != NO_PAGE) {

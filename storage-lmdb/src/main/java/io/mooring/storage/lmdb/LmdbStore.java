@@ -90,6 +90,7 @@ final class LmdbStore implements OrderedStore {
         readAhead
             ? new EnvFlags[] {EnvFlags.MDB_NOTLS}
             : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
+    FileSpace.checkNotCut(directory);
     long limitBytes = largestMapBytes;
     while (true) {
       long mapBytes = FileSpace.mapBytes(directory, limitBytes);

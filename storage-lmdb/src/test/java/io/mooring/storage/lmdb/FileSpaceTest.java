@@ -12,9 +12,12 @@ import io.mooring.api.storage.ordered.StoreView;
 import io.mooring.api.testing.Covers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -124,6 +127,48 @@ class FileSpaceTest {
       assertThat(FreeList.bytesFor(1, directory.resolve("data.mdb"), pageBytes))
           .as("all but the pages of LMDB's own trees")
           .isBetween(freeBytes - 32L * pageBytes, freeBytes);
+    }
+  }
+
+  /** LMDB does not write the pages of rows that the same transaction deletes. */
+  @Test
+  void aFileThatEndsBeforeFreePagesIsNotCut() throws IOException {
+    Path data = directory.resolve("data.mdb");
+    int pageBytes = (int) PageManager.getInstance().pageSize();
+    Random random = new Random(59);
+    int shortFiles = 0;
+    try (LmdbStore store = open(MAP_BYTES)) {
+      for (int round = 0; round < 40; round++) {
+        ByteBuffer value = ByteBuffer.allocateDirect(random.nextBoolean() ? 500 : 20_000);
+        try (StoreTxn txn = store.begin()) {
+          int rows = 1 + random.nextInt(1 + 10 * round);
+          IntStream.range(0, rows).forEach(i -> txn.put(Space.LATEST, key(i), value.clear()));
+          IntStream.range(random.nextInt(3), rows).forEach(i -> txn.delete(Space.LATEST, key(i)));
+          txn.commit(0);
+        }
+        assertThat(FreeList.isCut(data)).as("round %d", round).isFalse();
+        ByteBuffer metas = ByteBuffer.wrap(Files.readAllBytes(data)).order(ByteOrder.nativeOrder());
+        long lastPage = Math.max(metas.getLong(136), metas.getLong(pageBytes + 136));
+        shortFiles += Files.size(data) <= lastPage * pageBytes ? 1 : 0;
+      }
+    }
+    assertThat(shortFiles).isPositive();
+  }
+
+  @Test
+  void aCutFileIsRefusedAndLeftAlone() throws IOException {
+    try (LmdbStore store = open(MAP_BYTES)) {
+      put(store, 0, 100, 3_000);
+    }
+    Path data = directory.resolve("data.mdb");
+    byte[] whole = Files.readAllBytes(data);
+    for (int bytes : new int[] {200, 5_000, whole.length / 2, whole.length - 1}) {
+      byte[] cut = Arrays.copyOf(whole, bytes);
+      Files.write(data, cut);
+      assertThatThrownBy(() -> open(MAP_BYTES))
+          .isInstanceOf(EngineException.class)
+          .hasMessageContaining("data.mdb was cut to " + bytes + " bytes");
+      assertThat(data).hasBinaryContent(cut);
     }
   }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Long random sequences of operations. Everything observable is compared with the model on the way.
  */
-abstract class MetamorphicCases extends CrashCases {
+abstract class MetamorphicCases extends DamageCases {
 
   private static final int STEPS = Integer.getInteger("tck.steps", Volume.of(150, 300));
   private static final List<Table> TABLES = List.of(Table.values());

@@ -5,7 +5,7 @@ package io.mooring.api.storage.tck;
  * its provider. It overrides {@link #crash} if a copy of the engine's files is not what a crash
  * would leave.
  *
- * <p>The test cases are grouped in superclasses: contract, compaction, keys, crashes, random
- * sequences, concurrency, transfer.
+ * <p>The test cases are grouped in superclasses: contract, compaction, keys, crashes, damage,
+ * random sequences, concurrency, transfer.
  */
 public abstract class MvccEngineTck extends TransferCases {}

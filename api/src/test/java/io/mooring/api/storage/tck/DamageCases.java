@@ -1,0 +1,110 @@
+package io.mooring.api.storage.tck;
+
+import static io.mooring.api.storage.tck.TckAssertions.assertEqualsModel;
+import static io.mooring.api.storage.tck.TckStore.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.MvccEngine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Openings of a directory in which a file is missing or incomplete. */
+abstract class DamageCases extends CrashCases {
+
+  private enum Damage {
+    REMOVED,
+    EMPTIED,
+    HALVED,
+    CUT_BY_ONE_BYTE;
+
+    void applyTo(Path file) throws IOException {
+      byte[] whole = Files.readAllBytes(file);
+      switch (this) {
+        case REMOVED -> Files.delete(file);
+        case EMPTIED -> Files.write(file, new byte[0]);
+        case HALVED -> Files.write(file, Arrays.copyOf(whole, whole.length / 2));
+        case CUT_BY_ONE_BYTE ->
+            Files.write(file, Arrays.copyOf(whole, Math.max(0, whole.length - 1)));
+      }
+    }
+  }
+
+  /**
+   * An engine may refuse such a directory, or open an older state, which the member refuses unless
+   * its log reaches back to it. Either way the other files must stay usable. A supervisor starts
+   * the member again, and a second opening meets what the first has left.
+   */
+  @Test
+  @Tag("long")
+  void theStoreIsWholeOnceADamagedFileIsPutBack() throws IOException {
+    Path intact = newDirectory();
+    ReferenceModel model = fill(intact);
+    for (Path name : filesIn(intact)) {
+      for (Damage damage : Damage.values()) {
+        Path copy = copyOf(intact);
+        damage.applyTo(copy.resolve(name));
+        try {
+          openDamaged(copy, model);
+          openDamaged(copy, model);
+          Files.write(copy.resolve(name), Files.readAllBytes(intact.resolve(name)));
+          try (MvccEngine engine = open(copy)) {
+            assertEqualsModel(engine, model);
+          }
+        } catch (AssertionError | EngineException e) {
+          throw new AssertionError(name + " was " + damage + ", and put back", e);
+        }
+      }
+    }
+  }
+
+  /** Each sync may leave further files. */
+  private ReferenceModel fill(Path directory) {
+    Random random = new Random(47);
+    try (MvccEngine engine = open(directory)) {
+      TckStore filled = new TckStore(engine, new ReferenceModel());
+      for (int round = 0; round < 3; round++) {
+        for (int i = 0; i < 8; i++) {
+          byte[] payload = new byte[3_000];
+          random.nextBytes(payload);
+          filled.next().put(bytes("key" + random.nextInt(16)), 0, payload).commit();
+        }
+        engine.sync();
+      }
+      return filled.model();
+    }
+  }
+
+  private void openDamaged(Path directory, ReferenceModel model) {
+    try (MvccEngine engine = provider().open(EngineConfig.of(directory, fault -> {}, pins))) {
+      if (engine.state().appliedIndex() == model.last().appliedIndex()) {
+        assertEqualsModel(engine, model);
+      }
+    } catch (EngineException refusal) {
+      assertThat(refusal).hasMessageContaining(directory.toString());
+    }
+  }
+
+  private Path copyOf(Path directory) throws IOException {
+    Path copy = newDirectory();
+    for (Path name : filesIn(directory)) {
+      Files.createDirectories(copy.resolve(name).getParent());
+      Files.copy(directory.resolve(name), copy.resolve(name));
+    }
+    return copy;
+  }
+
+  private static List<Path> filesIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.filter(Files::isRegularFile).map(directory::relativize).sorted().toList();
+    }
+  }
+}
