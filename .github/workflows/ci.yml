@@ -1,5 +1,5 @@
-# Runs .ci/run, which CONTRIBUTING.md describes: the fixed steps and one shard for each change, and
-# every shard when it is started by hand, as before a release.
+# Runs all of .ci/run for each change, as a matrix: one job for what a new user does, and one for
+# each shard. CONTRIBUTING.md describes the steps.
 name: CI
 
 on:
@@ -16,9 +16,31 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  # .ci/shards alone knows how many shards there are.
+  plan:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'workflow_dispatch' && 330 || 75 }}
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          parts=$(.ci/shards all | jq -c -s '["new-user"] + map("shard-\(.)")')
+          echo "parts=$parts" >>"$GITHUB_OUTPUT"
+
+  run:
+    name: ${{ matrix.part }}
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 75
     # .ci/install needs root and Debian's packages: Ubuntu has Chromium only as a snap.
     container:
       image: debian:12
@@ -27,6 +49,9 @@ jobs:
     env:
       LANG: C.UTF-8
       MOORING_CI_CACHE: /var/cache/mooring-ci
+      PART: ${{ matrix.part }}
+      # The first job to finish saves a cache, and only that of a shard has the earlier releases.
+      KIND: ${{ matrix.part == 'new-user' && 'new-user' || 'shard' }}
     steps:
       # Without Git, the checkout would be an archive without history.
       - name: Install what a bare image lacks
@@ -51,15 +76,31 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ${{ env.MOORING_CI_CACHE }}
-          key: ci-${{ hashFiles('**/pom.xml', '.ci/install', '.ci/releases') }}
-          restore-keys: ci-
+          key: ci-${{ env.KIND }}-${{ hashFiles('**/pom.xml', '.ci/install', '.ci/releases') }}
+          restore-keys: ci-${{ env.KIND }}-
 
-      - name: Run the checks
-        run: .ci/run ${{ github.event_name == 'workflow_dispatch' && 'all' || '' }}
+      - name: Follow the manual, as a new user does
+        if: env.KIND == 'new-user'
+        run: .ci/run install lint launcher tutorial verify
+
+      - name: Run the static checks and a shard
+        if: env.KIND == 'shard'
+        run: .ci/run install releases checks "$PART"
 
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.part }}
           path: '**/target/*-reports/'
           retention-days: 14
+
+  # The one check that a protected branch has to require, however many shards there are.
+  ci:
+    if: always()
+    needs: run
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    steps:
+      - env:
+          RESULT: ${{ needs.run.result }}
+        run: test "$RESULT" = success
