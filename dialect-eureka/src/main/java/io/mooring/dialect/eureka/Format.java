@@ -1,5 +1,6 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.registry.web.BodySegment;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.json.Json;

@@ -2,6 +2,7 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.registry.web.BodySegment;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.json.JsonObject;

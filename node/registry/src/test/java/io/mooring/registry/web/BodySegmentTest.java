@@ -1,4 +1,4 @@
-package io.mooring.dialect.eureka;
+package io.mooring.registry.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

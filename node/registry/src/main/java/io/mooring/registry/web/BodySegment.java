@@ -1,7 +1,8 @@
-package io.mooring.dialect.eureka;
+package io.mooring.registry.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.base.CrcCombiner;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -13,64 +14,59 @@ import java.util.zip.Deflater;
 /**
  * A part of a reply's body, plain or compressed. Immutable.
  *
- * <p>Every client fetches the whole registry, and a change concerns one application. So each
- * application is compressed by itself, into deflate blocks that refer to nothing outside them. A
- * gzip stream (RFC 1952) is joined from such segments without compressing anything again:
+ * <p>Every client of Eureka fetches the whole registry, and a change concerns one application. So
+ * each application is compressed by itself, into deflate blocks that refer to nothing outside them.
+ * A gzip stream (RFC 1952) is joined from such segments without compressing anything again:
  *
  * <pre>
  *   header │ segment │ segment │ … │ empty last block │ CRC-32 of the text │ length of the text
  * </pre>
  *
- * <p>The CRC of the whole text follows from those of the segments, as in zlib's {@code
- * crc32_combine}.
- *
  * @param bytes the text in UTF-8, or its deflate blocks; frozen
  * @param plainLength bytes of the text
  * @param crc CRC-32 of the text; only for a compressed segment
- * @param crcShift the factor by which this segment multiplies the CRC of the text before it: x to
- *     the power of its length in bits
+ * @param crcShift for the {@link CrcCombiner}; only for a compressed segment
  */
 @SuppressWarnings("ArrayRecordComponent") // frozen, and never compared
-record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) {
+public record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) {
 
   private static final byte[] GZIP_HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, -1};
   private static final byte[] LAST_BLOCK = {1, 0, 0, -1, -1};
   private static final int STORED_HEADER_BYTES = 5;
-  private static final int CRC_POLYNOMIAL = 0xedb88320;
-
-  /** The polynomial 1; CRC-32 keeps the lowest power in the highest bit. */
-  private static final int ONE = 1 << 31;
 
   /** A shorter text goes into a stored block, which needs no compressor. */
   private static final int MIN_DEFLATED_BYTES = 256;
 
-  static BodySegment plain(String text) {
+  /** Returns a segment of a body that is not compressed. */
+  public static BodySegment plain(String text) {
     byte[] plain = text.getBytes(UTF_8);
     return new BodySegment(plain, plain.length, 0, 0);
   }
 
-  static BodySegment compressed(String text) {
+  /** Returns a segment of a gzip stream. */
+  public static BodySegment compressed(String text) {
     byte[] plain = text.getBytes(UTF_8);
     CRC32 crc = new CRC32();
     crc.update(plain);
     byte[] blocks = plain.length < MIN_DEFLATED_BYTES ? stored(plain) : deflated(plain);
-    return new BodySegment(blocks, plain.length, (int) crc.getValue(), crcShiftOf(plain.length));
+    int crcShift = CrcCombiner.CRC32.shiftOf(plain.length);
+    return new BodySegment(blocks, plain.length, (int) crc.getValue(), crcShift);
   }
 
   /** Returns the parts of a body that consists of {@link #plain} segments. */
-  static List<byte[]> joinPlain(List<BodySegment> segments) {
+  public static List<byte[]> joinPlain(List<BodySegment> segments) {
     return segments.stream().map(BodySegment::bytes).toList();
   }
 
   /** Returns the parts of the gzip stream that consists of {@link #compressed} segments. */
-  static List<byte[]> joinCompressed(List<BodySegment> segments) {
+  public static List<byte[]> joinCompressed(List<BodySegment> segments) {
     List<byte[]> body = new ArrayList<>(segments.size() + 2);
     body.add(GZIP_HEADER);
     int crc = 0;
     int length = 0;
     for (BodySegment segment : segments) {
       body.add(segment.bytes);
-      crc = multiply(crc, segment.crcShift) ^ segment.crc;
+      crc = CrcCombiner.CRC32.combine(crc, segment.crc, segment.crcShift);
       length += segment.plainLength;
     }
     byte[] end = new byte[LAST_BLOCK.length + 2 * Integer.BYTES];
@@ -109,36 +105,5 @@ record BodySegment(byte[] bytes, int plainLength, int crc, int crcShift) {
     } finally {
       deflater.end();
     }
-  }
-
-  /** Raises x to the power of 8 × {@code length}, by repeated squaring. */
-  private static int crcShiftOf(int length) {
-    int result = ONE;
-    int power = ONE >>> Byte.SIZE;
-    for (int rest = length; rest != 0; rest >>>= 1) {
-      if ((rest & 1) != 0) {
-        result = multiply(result, power);
-      }
-      power = multiply(power, power);
-    }
-    return result;
-  }
-
-  /** Multiplies two polynomials, modulo that of CRC-32. */
-  private static int multiply(int left, int right) {
-    int product = 0;
-    int term = right;
-    for (int rest = left; rest != 0; rest <<= 1) {
-      if ((rest & ONE) != 0) {
-        product ^= term;
-      }
-      term = timesX(term);
-    }
-    return product;
-  }
-
-  private static int timesX(int polynomial) {
-    boolean overflows = (polynomial & 1) != 0;
-    return overflows ? (polynomial >>> 1) ^ CRC_POLYNOMIAL : polynomial >>> 1;
   }
 }

@@ -1,0 +1,63 @@
+package io.mooring.base;
+
+/**
+ * Computes the CRC of two concatenated texts from their CRCs, as zlib's {@code crc32_combine} does.
+ * Any thread.
+ *
+ * <p>A CRC is the remainder of a polynomial. Appending n bytes multiplies what stands before them
+ * by x^(8n), their <i>shift</i>, and adds their CRC. Polynomials have their lowest power in the
+ * highest bit.
+ */
+public enum CrcCombiner {
+  CRC32(0xedb88320),
+  CRC32C(0x82f63b78);
+
+  private static final int ONE = 1 << 31;
+  private static final int X_TO_THE_8TH = ONE >>> Byte.SIZE;
+
+  private final int polynomial;
+
+  CrcCombiner(int polynomial) {
+    this.polynomial = polynomial;
+  }
+
+  /** Returns the shift of a text, which is never 0. It is slow enough to be worth keeping. */
+  public int shiftOf(int byteCount) {
+    Check.that(byteCount >= 0, "a negative length", byteCount);
+    int shift = ONE;
+    int square = X_TO_THE_8TH;
+    for (int rest = byteCount; rest > 0; rest >>>= 1) {
+      if ((rest & 1) != 0) {
+        shift = multiply(shift, square);
+      }
+      square = multiply(square, square);
+    }
+    return shift;
+  }
+
+  /**
+   * Returns the CRC of a first text followed by a second one.
+   *
+   * @param secondShift from {@link #shiftOf} the length of the second text
+   */
+  public int combine(int firstCrc, int secondCrc, int secondShift) {
+    return multiply(firstCrc, secondShift) ^ secondCrc;
+  }
+
+  private int multiply(int left, int right) {
+    int product = 0;
+    int term = right;
+    for (int rest = left; rest != 0; rest <<= 1) {
+      if ((rest & ONE) != 0) {
+        product ^= term;
+      }
+      term = timesX(term);
+    }
+    return product;
+  }
+
+  private int timesX(int term) {
+    boolean overflows = (term & 1) != 0;
+    return (term >>> 1) ^ (overflows ? polynomial : 0);
+  }
+}
