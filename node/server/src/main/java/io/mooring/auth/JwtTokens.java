@@ -2,6 +2,7 @@ package io.mooring.auth;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
+import io.mooring.base.BoundedCache;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
@@ -11,8 +12,6 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.User;
 import io.vertx.ext.auth.authentication.TokenCredentials;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  *   {"alg":"RS256","typ":"JWT"} . {"username":"alice","revision":7,"exp":1767225600} . signature
  * </pre>
  *
+ * <p>The library vertx-auth-jwt encodes, signs, parses and verifies them. This class adds what is
+ * etcd's: the claims, and when a token is too old. It checks the times itself, since a cached token
+ * must expire, too, and by the member's clock.
+ *
  * <p>Clients send the same token with each request. Its signature is checked once, on a reader
  * thread, because that takes up to a few milliseconds. After that the token is found by its hash.
  *
@@ -37,23 +40,20 @@ public final class JwtTokens implements Tokens {
   /** Longer texts are not even parsed. */
   private static final int MAX_CHARS = 16_384;
 
-  /** Known tokens in each of two generations, about 400 bytes each. */
-  private static final int GENERATION = 16_384;
+  /** Enough for about 30,000 tokens. */
+  private static final long CACHE_BYTES = 12 << 20;
+
+  /** The heap of a token's hash and content, without the name of its user. */
+  private static final int SIGNED_BYTES = 128;
 
   private final JwtKeys keys;
   private final long ttlSeconds;
   private final LoginPool signers;
   private final ReaderPool checkers;
   private final LongSupplier epochMs;
-  private final int generation;
 
-  /**
-   * Tokens with a valid signature, by their hashes. When the recent ones are too many they become
-   * the earlier ones, which are dropped. Tokens that are still in use return to the recent ones.
-   */
-  private volatile ConcurrentMap<ByteString, Signed> recent = new ConcurrentHashMap<>();
-
-  private volatile ConcurrentMap<ByteString, Signed> earlier = new ConcurrentHashMap<>();
+  /** The {@link Signed} content of tokens, by their hashes. */
+  private final BoundedCache verified;
 
   /** The content of a token with a valid signature. */
   private record Signed(Caller caller, double notBeforeSeconds, double expirySeconds) {}
@@ -71,18 +71,18 @@ public final class JwtTokens implements Tokens {
    */
   public JwtTokens(
       JwtKeys keys, long ttlNs, LoginPool signers, ReaderPool checkers, LongSupplier epochMs) {
-    this(keys, ttlNs, signers, checkers, epochMs, GENERATION);
+    this(keys, ttlNs, signers, checkers, epochMs, CACHE_BYTES);
   }
 
-  /** Creates tokens that remember {@code generation} to twice as many signatures. */
+  /** Creates tokens with another size of the cache. */
   JwtTokens(
       JwtKeys keys,
       long ttlNs,
       LoginPool signers,
       ReaderPool checkers,
       LongSupplier epochMs,
-      int generation) {
-    this.generation = generation;
+      long cacheBytes) {
+    this.verified = new BoundedCache(cacheBytes);
     this.keys = keys;
     this.ttlSeconds = TimeUnit.NANOSECONDS.toSeconds(ttlNs);
     this.signers = signers;
@@ -135,7 +135,7 @@ public final class JwtTokens implements Tokens {
     }
     Signed signed = decode(token);
     if (signed != null) {
-      remember(digest, signed);
+      verified.put(digest, signed, SIGNED_BYTES + 2L * signed.caller.user().length());
     }
     return signed;
   }
@@ -166,23 +166,7 @@ public final class JwtTokens implements Tokens {
   }
 
   private @Nullable Signed known(ByteString digest) {
-    Signed found = recent.get(digest);
-    if (found == null) {
-      found = earlier.get(digest);
-      if (found != null) {
-        remember(digest, found);
-      }
-    }
-    return found;
-  }
-
-  private void remember(ByteString digest, Signed signed) {
-    if (recent.size() >= generation) {
-      // Two threads may do this at once. Then some signatures are checked again.
-      earlier = recent;
-      recent = new ConcurrentHashMap<>();
-    }
-    recent.put(digest, signed);
+    return (Signed) verified.get(digest);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
+import io.mooring.net.tls.CertifiedKey;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.JWTOptions;
 import io.vertx.ext.auth.PubSecKeyOptions;
@@ -30,11 +31,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JwtTokensTest {
 
-  private static final int GENERATION = 10;
+  /** About ten tokens fit. */
+  private static final int CACHE_BYTES = 4_000;
+
   private static final long TTL_SECONDS = 300;
   private static final long NOW_SECONDS = 1_800_000_000L;
 
@@ -69,7 +73,7 @@ class JwtTokensTest {
           return true;
         },
         nowMs::get,
-        GENERATION);
+        CACHE_BYTES);
   }
 
   private JwtTokens hmac() throws Exception {
@@ -136,6 +140,26 @@ class JwtTokensTest {
     }
   }
 
+  @ParameterizedTest(name = "{1} of {0}")
+  @CsvFileSource(resources = "issued-tokens.tsv", delimiter = '\t')
+  @Tag("long")
+  void tokensOfEarlierReleasesAndOfEtcdStayValid(
+      String issuer, String algorithm, String key, String token) throws Exception {
+    Path file = directory.resolve(issuer + ".key");
+    byte[] bytes = Base64.getDecoder().decode(key);
+    JwtTokens tokens =
+        algorithm.startsWith("HS")
+            ? tokens(algorithm, null, Files.write(file, bytes))
+            : tokens(
+                algorithm, Files.writeString(file, CertifiedKey.pem("PUBLIC KEY", bytes)), null);
+    JsonObject claims = part(token, 1);
+    nowMs.set(claims.getLong("exp") * 1000 - 1);
+    assertThat(verify(tokens, token)).isEqualTo(new Caller("carol", claims.getLong("revision")));
+    assertThat(verify(tokens, changed(token))).isNull();
+    nowMs.incrementAndGet();
+    assertThat(verify(tokens, token)).as("when it has expired").isNull();
+  }
+
   /** Returns a token with another letter in the middle of its signature. */
   private static String changed(String token) {
     int at = token.lastIndexOf('.') + (token.length() - token.lastIndexOf('.')) / 2;
@@ -152,12 +176,14 @@ class JwtTokensTest {
     }
     assertThat(signatureChecks).hasValue(1);
 
-    for (int i = 0; i < 10 * GENERATION; i++) {
+    for (int i = 0; i < 100; i++) {
       assertThat(verify(tokens, sign("HS256", claims().put("exp", NOW_SECONDS + i + 1))))
           .isNotNull();
       assertThat(tokens.verify(token, accounts.view())).as("after %s others", i).isNotNull();
     }
-    assertThat(signatureChecks).hasValue(1 + 10 * GENERATION);
+    assertThat(signatureChecks).hasValue(1 + 100);
+    String evicted = sign("HS256", claims().put("exp", NOW_SECONDS + 1));
+    assertThat(tokens.verify(evicted, accounts.view())).as("the least recently used").isNull();
   }
 
   @Test

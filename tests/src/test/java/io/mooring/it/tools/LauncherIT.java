@@ -51,9 +51,9 @@ class LauncherIT {
     assertThat(Files.readString(out)).startsWith("Mooring Version: ").doesNotContain("warning");
   }
 
-  /** Its classes would cost every start a tenth of a second. */
+  /** The classes of either library would delay every start. */
   @Test
-  void aMemberLoadsNoPicocli() throws Exception {
+  void aPlainMemberLoadsNeitherPicocliNorJwt() throws Exception {
     Path classes = temp.resolve("classes");
     int port = Tools.freePort();
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
@@ -69,7 +69,9 @@ class LauncherIT {
     }
     assertThat(Files.readAllLines(classes))
         .anyMatch(line -> line.contains(" io.mooring.server.Main "))
-        .noneMatch(line -> line.contains(" picocli."));
+        .noneMatch(line -> line.contains(" picocli."))
+        .noneMatch(line -> line.contains(" io.vertx.ext.auth.jwt."))
+        .noneMatch(line -> line.contains(" io.vertx.ext.auth.impl.jose."));
   }
 
   @ParameterizedTest
