@@ -1,6 +1,7 @@
 package io.mooring.net.tls;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.bouncycastle.asn1.x509.Extension.authorityKeyIdentifier;
 import static org.bouncycastle.asn1.x509.Extension.basicConstraints;
 import static org.bouncycastle.asn1.x509.Extension.certificatePolicies;
 import static org.bouncycastle.asn1.x509.Extension.inhibitAnyPolicy;
@@ -8,9 +9,11 @@ import static org.bouncycastle.asn1.x509.Extension.nameConstraints;
 import static org.bouncycastle.asn1.x509.Extension.policyConstraints;
 import static org.bouncycastle.asn1.x509.Extension.policyMappings;
 import static org.bouncycastle.asn1.x509.Extension.subjectAlternativeName;
+import static org.bouncycastle.asn1.x509.Extension.subjectKeyIdentifier;
 
 import io.mooring.net.tls.CertificateDraft.Field;
 import io.netty.util.NetUtil;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -18,6 +21,9 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.Signature;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.RSAKeyGenParameterSpec;
@@ -167,6 +173,16 @@ final class Chains {
     chains.paths();
     chains.policies();
     return chains.all;
+  }
+
+  static List<X509Certificate> parse(List<CertificateDraft> drafts, CertificateFactory factory)
+      throws IOException, CertificateException {
+    List<X509Certificate> parsed = new ArrayList<>();
+    for (CertificateDraft draft : drafts) {
+      parsed.add(
+          (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(draft.der())));
+    }
+    return parsed;
   }
 
   private void extensions() {
@@ -362,6 +378,7 @@ final class Chains {
     for (String version : List.of("", "a003020101", "a003020103")) {
       atEachLevel("extensions in version '" + version + "'", it -> it.raw(Field.VERSION, version));
     }
+    atEachLevel("a value after the version", it -> it.raw(Field.VERSION, "a0050201020500"));
     atEachLevel(
         "no extensions", it -> it.without(basicConstraints).without(subjectAlternativeName));
     String unknown = "300706012a04020500";
@@ -503,6 +520,12 @@ final class Chains {
     add("an expired twin of a CA", top, leaf, below(2).expired(), chain.get(1), chain.get(2));
     CertificateDraft direct = root.leaf();
     add("an expired twin of the root", List.of(root().expired(), root), direct);
+    add(
+        "another key identifier",
+        root()
+            .raw(subjectKeyIdentifier, false, "040101")
+            .leaf()
+            .raw(authorityKeyIdentifier, false, "3003800102"));
     add("unused certificate", List.of(root), direct, stranger);
     add(
         "unused malformed certificate",

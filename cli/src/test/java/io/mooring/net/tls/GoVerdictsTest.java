@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mooring.cli.process.TolerantCertificateFactory;
 import io.mooring.net.tls.Chains.Chain;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -88,8 +87,9 @@ class GoVerdictsTest {
     List<X509Certificate> trusted;
     List<X509Certificate> presented;
     try {
-      trusted = parse(chain.trusted());
-      presented = parse(chain.presented());
+      CertificateFactory factory = CertificateFactory.getInstance("X.509");
+      trusted = Chains.parse(chain.trusted(), factory);
+      presented = Chains.parse(chain.presented(), factory);
     } catch (CertificateException malformed) {
       return "none";
     }
@@ -111,17 +111,6 @@ class GoVerdictsTest {
     } catch (CertificateException refused) {
       return false;
     }
-  }
-
-  private static List<X509Certificate> parse(List<CertificateDraft> drafts)
-      throws IOException, CertificateException {
-    CertificateFactory factory = CertificateFactory.getInstance("X.509");
-    List<X509Certificate> parsed = new ArrayList<>();
-    for (CertificateDraft draft : drafts) {
-      parsed.add(
-          (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(draft.der())));
-    }
-    return parsed;
   }
 
   private static Map<String, String> recorded() throws IOException {

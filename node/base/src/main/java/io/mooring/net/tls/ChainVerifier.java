@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Netscape's type, names that are not empty), and less of a CA: it ignores the extended key usage
  * of all, and the validity, path length and name constraints of a trusted one.
  *
- * <p>It must accept nothing that Go refuses. {@code GoVerdictsTest} compares the two.
+ * <p>It must accept nothing that Go refuses. {@code GoVerdictsTest} compares the two, and {@code
+ * JdkVerdictsTest} compares it with the JDK.
  */
 final class ChainVerifier {
 

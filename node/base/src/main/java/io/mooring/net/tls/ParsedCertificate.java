@@ -53,6 +53,7 @@ final class ParsedCertificate {
 
     Der number = fields.optional(Der.CONSTRUCTED);
     version = number == null ? 0 : number.next(Der.INTEGER).asLong();
+    require(number == null || !number.hasNext(), "something follows its version");
     require(version >= 0 && version <= VERSION_3, "its version is unknown");
     require(fields.next(Der.INTEGER).asInteger().signum() >= 0, "its serial number is negative");
     require(

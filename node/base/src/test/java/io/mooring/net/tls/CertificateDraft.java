@@ -66,6 +66,7 @@ final class CertificateDraft {
   private final @Nullable CertificateDraft issuer;
   private X500Name subject;
   private KeyPair key;
+  private UnaryOperator<byte[]> editing = UnaryOperator.identity();
   private @Nullable UnaryOperator<byte[]> signing;
   private @Nullable KeyPair signingKey;
   private @Nullable String signature;
@@ -153,6 +154,12 @@ final class CertificateDraft {
     return key;
   }
 
+  /** Changes the bytes that are to be signed with a function. */
+  CertificateDraft edited(UnaryOperator<byte[]> function) {
+    editing = function;
+    return this;
+  }
+
   /** Makes the signature from the signed bytes with a function. */
   CertificateDraft signedBy(UnaryOperator<byte[]> function) {
     signing = function;
@@ -228,7 +235,7 @@ final class CertificateDraft {
     fields.put(Field.SUBJECT, subject.getEncoded());
     fields.put(Field.KEY, key.getPublic().getEncoded());
     fields.putAll(replaced);
-    byte[] signed = sequence(fields.values().toArray(byte[][]::new));
+    byte[] signed = editing.apply(sequence(fields.values().toArray(byte[][]::new)));
     signer.getOutputStream().write(signed);
     byte[] value = signing == null ? signer.getSignature() : signing.apply(signed);
     return sequence(signed, fields.get(Field.ALGORITHM), new DERBitString(value).getEncoded());
