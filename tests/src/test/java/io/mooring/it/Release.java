@@ -23,7 +23,10 @@ public enum Release {
   SEPARATE_VALUES("fd4ad8f6"),
 
   /** The first with health checks and namespaces in the registry's values, and with dialects. */
-  DIALECTS("0b211f89");
+  DIALECTS("0b211f89"),
+
+  /** The first whose members found a cluster and join it by themselves, in the state "auto". */
+  AUTO_MEMBERSHIP("eca7e0e8");
 
   private final String commit;
 

@@ -37,7 +37,7 @@ class RollingUpgradeIT {
 
   /** One member at a time, as docs/production.md describes, and then back. */
   @ParameterizedTest
-  @EnumSource(names = {"FIRST_PROTOCOL", "SEPARATE_VALUES", "DIALECTS"})
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST_FORMAT")
   void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {
     List<Program> previous =
         Stream.of("lmdb", "rocksdb", "memory")
@@ -68,7 +68,8 @@ class RollingUpgradeIT {
   @ParameterizedTest
   @CsvSource({
     "FIRST_PROTOCOL, false", "FIRST_PROTOCOL, true",
-    "SEPARATE_VALUES, false", "SEPARATE_VALUES, true"
+    "SEPARATE_VALUES, false", "SEPARATE_VALUES, true",
+    "AUTO_MEMBERSHIP, false", "AUTO_MEMBERSHIP, true"
   })
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
     Program previous = Program.of(release, temp, "lmdb", NO_HELD_LOG);

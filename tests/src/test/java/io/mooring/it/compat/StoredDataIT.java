@@ -71,7 +71,10 @@ class StoredDataIT {
     "SEPARATE_VALUES, rocksdb, 2,",
     "SEPARATE_VALUES, memory, 0,",
     "SEPARATE_VALUES, lmdb, 3, " + SEPARATE,
-    "SEPARATE_VALUES, rocksdb, 3, " + SEPARATE
+    "SEPARATE_VALUES, rocksdb, 3, " + SEPARATE,
+    "AUTO_MEMBERSHIP, lmdb, 3, " + SEPARATE,
+    "AUTO_MEMBERSHIP, rocksdb, 3, " + SEPARATE,
+    "AUTO_MEMBERSHIP, memory, 0,"
   })
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
     List<String> old = with(release.command(temp), flag);
@@ -146,7 +149,7 @@ class StoredDataIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE})
+  @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE, "AUTO_MEMBERSHIP,"})
   void usersAndABackupOpenWhole(Release release, String flag) {
     List<String> old = release.command(temp);
     List<String> present = ServerProcess.javaCommand();
