@@ -62,6 +62,7 @@ final class SourceRules {
           Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", CLIENT_MAIN),
           Ban.of(
               "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep", "a latch, Awaitility, a clock", "^bench/"),
+          Ban.of("\\.until\\(\\(\\) -> true\\)", "a condition: this is a sleep", NOWHERE),
           Ban.of(
               "System\\.(out|err)\\b",
               "the log",

@@ -17,6 +17,8 @@ import io.mooring.api.storage.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,28 +69,61 @@ class MemoryEngineTest implements EngineListener {
   /** The default quota of a server depends on this number. */
   @Test
   @Tag("long")
-  void heapUseIsEstimatedWithinAFifthAndReleasedByCompaction() throws IOException {
-    for (int attempt = 1; ; attempt++) {
-      try {
-        assertHeapUse(Files.createDirectory(directory.resolve("attempt-" + attempt)));
-        return;
-      } catch (AssertionError distorted) {
-        // Earlier tests in this JVM may release their memory during the first measurements.
-        if (attempt == 5) {
-          throw distorted;
-        }
-      }
+  void heapUseIsEstimatedWithinAFifth() throws IOException, InterruptedException {
+    Path report = directory.resolve("report");
+    Process measurement =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:MarkSweepDeadRatio=0",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                HeapMeasurement.class.getName(),
+                Files.createDirectory(directory.resolve("engine")).toString(),
+                report.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("output").toFile())
+            .start();
+    try {
+      assertThat(measurement.waitFor(2, TimeUnit.MINUTES)).as("the measurement ends").isTrue();
+    } finally {
+      measurement.destroyForcibly();
     }
+    assertThat(measurement.exitValue()).as(Files.readString(directory.resolve("output"))).isZero();
+    List<Double> ratios = Files.readAllLines(report).stream().map(Double::valueOf).toList();
+    assertThat(ratios.get(0)).as("with one version of each key").isBetween(0.9, 1.2);
+    assertThat(ratios.get(1)).as("with two").isBetween(0.9, 1.4);
   }
 
-  private void assertHeapUse(Path empty) {
+  /**
+   * Writes the ratios of the estimated heap to the used one into a file. It runs in a JVM of its
+   * own, where no other test allocates or releases memory.
+   */
+  static final class HeapMeasurement {
+    public static void main(String[] arguments) throws IOException {
+      EngineConfig config =
+          EngineConfig.of(Path.of(arguments[0]), new MemoryEngineTest(), new PinRegistry());
+      MvccEngine engine = new MemoryEngineProvider().open(config);
+      var unused = key(0); // loads the formatter, which is no part of the engine
+      long emptyBytes = usedHeap();
+      long revision = write(engine, 1, 1);
+      double first = (double) engine.stats().heapBytes() / (usedHeap() - emptyBytes);
+      write(engine, revision, 2);
+      double second = (double) engine.stats().heapBytes() / (usedHeap() - emptyBytes);
+      engine.close();
+      Files.write(Path.of(arguments[1]), List.of(Double.toString(first), Double.toString(second)));
+    }
+
+    private HeapMeasurement() {}
+  }
+
+  @Test
+  @Tag("long")
+  void compactionReleasesTheEstimatedHeap() {
     MvccEngine engine =
-        new MemoryEngineProvider().open(EngineConfig.of(empty, this, new PinRegistry()));
-    long emptyBytes = usedHeap();
-    long revision = write(engine, 1, 1);
-    assertThat((double) engine.stats().heapBytes() / (usedHeap() - emptyBytes)).isBetween(0.9, 1.2);
-    revision = write(engine, revision, 2);
-    assertThat((double) engine.stats().heapBytes() / (usedHeap() - emptyBytes)).isBetween(0.9, 1.4);
+        new MemoryEngineProvider().open(EngineConfig.of(directory, this, new PinRegistry()));
+    long revision = write(engine, write(engine, 1, 1), 2);
     for (int i = 0; i < KEYS; i++) {
       WriteBatch batch = engine.begin();
       batch.delete(new Revision(++revision, 0), key(i));

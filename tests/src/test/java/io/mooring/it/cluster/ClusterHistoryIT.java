@@ -38,9 +38,9 @@ class ClusterHistoryIT {
 
   private static final int MEMBERS = 3;
   private static final int CLIENTS = 16;
+  private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int ANSWERS = 150;
   private static final long DELAY_MS = 20;
-  private static final Duration SETTLE = Duration.ofMillis(500);
 
   @TempDir Path temp;
 
@@ -124,7 +124,9 @@ class ClusterHistoryIT {
     cluster.net().heal(true);
     int deaf = (cluster.awaitLeader() + 1) % MEMBERS;
     cluster.net().deafen(deaf);
-    Awaitility.await().pollDelay(SETTLE).until(() -> true);
+    Awaitility.await("a member that has lost its leader")
+        .atMost(LIMIT)
+        .until(() -> cluster.status(deaf), status -> status != null && status.getLeader() == 0);
     load.awaitAnswers(ANSWERS);
     cluster.net().heal(false);
     cluster.awaitLeader();

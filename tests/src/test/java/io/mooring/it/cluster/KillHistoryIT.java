@@ -34,6 +34,7 @@ class KillHistoryIT {
   private static final Duration KILLING =
       Duration.ofSeconds(Integer.getInteger("history.killSeconds", 5));
   private static final Duration BETWEEN_KILLS = Duration.ofSeconds(1);
+  private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int CLIENTS = 16;
   private static final int ANSWERS_BEFORE_KILL = 300;
 
@@ -75,13 +76,14 @@ class KillHistoryIT {
       load.awaitAnswers(1);
       long endNs = System.nanoTime() + KILLING.toNanos();
       while (System.nanoTime() < endNs) {
-        Awaitility.await().pollDelay(BETWEEN_KILLS).until(() -> true);
-        int leader = cluster.leaderNow();
-        if (leader >= 0) {
-          cluster.kill9(leader);
-          cluster.restart(leader);
-          kills++;
-        }
+        int leader =
+            Awaitility.await("a leader to kill")
+                .atMost(LIMIT)
+                .pollInterval(BETWEEN_KILLS)
+                .until(cluster::leaderNow, member -> member >= 0);
+        cluster.kill9(leader);
+        cluster.restart(leader);
+        kills++;
       }
       cluster.awaitLeader();
       assertThat(kills).isPositive();

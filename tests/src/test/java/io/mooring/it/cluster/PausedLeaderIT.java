@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -62,9 +63,7 @@ class PausedLeaderIT {
           pauseUntilReplaced(cluster, leader, pause);
           replaced++;
         } else {
-          cluster.pause(leader);
-          Awaitility.await().pollDelay(pause).until(() -> true);
-          cluster.resume(leader);
+          pauseBriefly(cluster, leader, pause);
         }
         cluster.awaitLeader();
       }
@@ -74,6 +73,21 @@ class PausedLeaderIT {
       assertThat(report.problems()).as("-Dhistory.seed=%d %s", seed, report).isEmpty();
       assertThat(report.count("unknown outcomes")).isGreaterThan((long) replaced * CLIENTS / 4);
     }
+  }
+
+  /** Pauses the leader, and proves it: for that long, its process uses no processor time. */
+  private static void pauseBriefly(ServerCluster cluster, int leader, Duration pause) {
+    ProcessHandle process = ProcessHandle.of(cluster.process(leader).pid()).orElseThrow();
+    AtomicReference<Duration> previous = new AtomicReference<>(Duration.ZERO);
+    cluster.pause(leader);
+    Awaitility.await("a process that stands still")
+        .during(pause)
+        .atMost(pause.plusMillis(PATIENCE_MS))
+        .pollInterval(Duration.ofMillis(10))
+        .until(
+            () -> process.info().totalCpuDuration().orElseThrow(),
+            used -> used.equals(previous.getAndSet(used)));
+    cluster.resume(leader);
   }
 
   /**

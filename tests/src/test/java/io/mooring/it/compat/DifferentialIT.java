@@ -20,6 +20,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
+import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RandomCalls;
 import io.mooring.testing.RandomCalls.Call;
 import io.mooring.testing.RawClient;
@@ -51,6 +52,7 @@ public class DifferentialIT {
   private static final int WATCHES_PER_STREAM = 40;
   private static final int ATTEMPTS = 6;
   private static final String STATUS = "etcdserverpb.Maintenance/Status";
+  private static final String SLOW_WATCHERS = "etcd_debugging_mvcc_slow_watcher_total";
   private static final Empty NOTHING = Empty.getDefaultInstance();
   private static final Duration WATCH_LIMIT = Duration.ofSeconds(20);
 
@@ -83,7 +85,7 @@ public class DifferentialIT {
         RawClient theirs = new RawClient(etcd.clientPort());
         RawClient ours = new RawClient(mooring.clientPort())) {
       try {
-        run(about, new RandomCalls(seed), theirs, ours);
+        run(about, new RandomCalls(seed), etcd, theirs, ours);
         return true;
       } catch (AssertionError different) {
         if (theirs.call(STATUS, StatusRequest.getDefaultInstance(), NOTHING).ok()) {
@@ -99,7 +101,8 @@ public class DifferentialIT {
     }
   }
 
-  private void run(String about, RandomCalls calls, RawClient theirs, RawClient ours) {
+  private void run(
+      String about, RandomCalls calls, ServerProcess etcd, RawClient theirs, RawClient ours) {
     WatchTape theirTape = new WatchTape(theirs);
     WatchTape ourTape = new WatchTape(ours);
     int watches = 0;
@@ -107,7 +110,7 @@ public class DifferentialIT {
     for (int i = 0; i < CALLS; i++) {
       Call call = calls.next();
       if (call.request() instanceof CompactionRequest && watchIsNew) {
-        letEtcdCatchUp();
+        awaitSyncedWatchers(etcd);
         watchIsNew = false;
       }
       note(
@@ -188,8 +191,12 @@ public class DifferentialIT {
    * Waits until etcd has served the watches that start in the past, which it does every 100 ms. A
    * compaction before that would cancel such a watch.
    */
-  private static void letEtcdCatchUp() {
-    Awaitility.await().pollDelay(Duration.ofMillis(300)).until(() -> true);
+  private static void awaitSyncedWatchers(ServerProcess etcd) {
+    Awaitility.await("etcd's watchers to catch up")
+        .atMost(WATCH_LIMIT)
+        .pollInterval(Duration.ofMillis(20))
+        .until(
+            () -> !etcd.isAlive() || MetricsPage.of(etcd.clientPort()).value(SLOW_WATCHERS) == 0);
   }
 
   private static List<Long> different(

@@ -15,6 +15,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -153,27 +155,38 @@ class ProbeGuaranteesIT {
       cluster.advance(HOUR);
       assertThat(statuses(cluster)).containsExactly("UP");
 
-      // Neither the leader nor the witness that comes first gets an answer.
-      AtomicInteger requests = new AtomicInteger();
-      status = id -> requests.incrementAndGet() % 3 == 0 ? 200 : SILENT;
-      cluster.advance(HOUR);
-      assertThat(requests).hasValue(3);
-      assertThat(statuses(cluster)).containsExactly("UP");
+      // One answer is enough, whichever witness gets it.
+      assertThat(probe(cluster, SILENT, SILENT, 200)).isEqualTo("UP");
+      assertThat(probe(cluster, SILENT, 200, SILENT)).isEqualTo("UP");
+      assertThat(probe(cluster, 503, 503)).isEqualTo("DOWN");
 
-      status = id -> 503;
-      cluster.advance(HOUR);
-      assertThat(statuses(cluster)).containsExactly("DOWN");
-
-      // Three failures of the leader and a pass of a witness; then one more of each.
-      requests.set(0);
-      status = id -> List.of(4, 6).contains(requests.incrementAndGet()) ? 200 : 503;
-      for (int probe = 0; probe < 3; probe++) {
-        cluster.advance(HOUR);
-      }
-      assertThat(requests).hasValue(4);
-      assertThat(statuses(cluster)).containsExactly("DOWN");
-      cluster.advance(HOUR);
-      assertThat(statuses(cluster)).containsExactly("UP");
+      // Every third failure of the leader gets a second opinion, and after a pass each one does.
+      assertThat(probe(cluster, 503)).isEqualTo("DOWN");
+      assertThat(probe(cluster, 503)).isEqualTo("DOWN");
+      assertThat(probe(cluster, 503, 200)).as("one pass of two").isEqualTo("DOWN");
+      assertThat(probe(cluster, 503, 200)).isEqualTo("UP");
     }
+  }
+
+  /**
+   * Runs one probe of the only instance, and returns its status afterwards. The leader's request is
+   * the first, since its result causes the others; the witnesses may come in any order.
+   *
+   * @param witnesses the answers for those that must be asked. If one is slow, the leader asks a
+   *     further one, which gets the last answer, too
+   */
+  private Object probe(MooringCluster cluster, int leader, int... witnesses) {
+    AtomicInteger requests = new AtomicInteger();
+    int[] answers = IntStream.concat(IntStream.of(leader), IntStream.of(witnesses)).toArray();
+    status = id -> answers[Math.min(requests.getAndIncrement(), answers.length - 1)];
+    cluster.advance(HOUR);
+    if (witnesses.length == 0) {
+      assertThat(requests).as("only the leader asks").hasValue(1);
+    }
+    // The first answer decides, so the request of another witness may still be on its way.
+    Awaitility.await("the witnesses").until(() -> requests.get() >= answers.length);
+    List<Object> statuses = statuses(cluster);
+    assertThat(statuses).hasSize(1);
+    return statuses.get(0);
   }
 }
