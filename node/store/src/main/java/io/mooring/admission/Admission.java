@@ -9,7 +9,6 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Limits;
@@ -26,14 +25,9 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
-import java.util.HashSet;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The one way of a write to consensus. Most commands are no larger than their requests, and pass at
@@ -42,8 +36,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>Wait for a linearizable view. A member that lags would judge by keys that it lacks.
  *   <li>Pass if even a delete of the whole store would fit the smallest member.
- *   <li>Make an {@link Estimate} on a reader thread, and refuse the command if it does not fit. An
- *       expiry cannot be refused: its leases that do not fit the disk come due again.
+ *   <li>Make an {@link Estimate} on a reader thread, and refuse the command if it does not fit.
  *   <li>Reserve its disk space, and propose it.
  * </ol>
  *
@@ -52,14 +45,11 @@ import org.slf4j.LoggerFactory;
  * DiskSpace} do not cover it. In a full store, a write with a claim on the {@link Reserve} is still
  * proposed.
  *
+ * <p>The expiry of leases cannot be refused, and takes the way of {@link ExpiryAdmission} instead.
+ *
  * <p>One for each loop that proposes, and confined to it.
  */
 public final class Admission implements Proposals {
-
-  private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
-
-  /** An expired lease that did not fit is measured again after this time. */
-  static final long POSTPONED_NS = TimeUnit.SECONDS.toNanos(5);
 
   /** Changes of leader that a command outlasts while it waits for its view. */
   private static final int LEADER_CHANGES = 3;
@@ -80,12 +70,10 @@ public final class Admission implements Proposals {
   private final Consensus consensus;
   private final ClusterCapacity capacity;
   private final Random random;
+  private final ExpiryAdmission expiries;
 
   /** Whether the proposal to raise the alarm is not answered yet. */
   private boolean raising;
-
-  private Set<Long> postponed = Set.of();
-  private long postponedNs;
 
   /** What the loops of a member share. */
   public static final class Shared {
@@ -129,6 +117,7 @@ public final class Admission implements Proposals {
     this.consensus = member.consensus;
     this.capacity = member.capacity;
     this.random = new Random(seed);
+    this.expiries = new ExpiryAdmission(member.id, consensus, member.readers, capacity);
   }
 
   /**
@@ -160,7 +149,9 @@ public final class Admission implements Proposals {
 
   @Override
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
-    return propose(loop, command, deadlineNs, null, Reserve.Claim.NONE);
+    return command.hasExpireLeases()
+        ? expiries.propose(loop, command, deadlineNs)
+        : propose(loop, command, deadlineNs, null, Reserve.Claim.NONE);
   }
 
   /**
@@ -188,9 +179,6 @@ public final class Admission implements Proposals {
                     ? currentView(loop, deadlineNs, retries - 1)
                     : Future.failedFuture(cause));
   }
-
-  /** A command that fits, with the disk space that it needs. */
-  private record Fitting(Command command, long diskBytes) {}
 
   /** A command that is proposed only if it fits. */
   private final class Candidate {
@@ -232,7 +220,7 @@ public final class Admission implements Proposals {
           capacity.reserve((long) LARGE_PUT_FACTOR * command.getSerializedSize());
       return reservation == null
           ? Future.failedFuture(tooLittleDisk())
-          : countOperations().onComplete(done -> end(reservation));
+          : countOperations().onComplete(done -> reservation.endAfterProposal(consensus));
     }
 
     private boolean isVeryLarge() {
@@ -264,24 +252,21 @@ public final class Admission implements Proposals {
           || footprint.isUnbounded()
           || command.hasCompaction()
           || ((smallest.diskFull() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
-        // Only a leader proposes an expiry, and it must not wait for a further round (P22).
-        return command.hasExpireLeases()
-            ? judge(consensus.view())
-            : currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
+        return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
       }
-      return send(command);
+      return send();
     }
 
-    private Future<Outcome> send(Command admitted) {
+    private Future<Outcome> send() {
       if (write == null) {
-        return consensus.propose(loop, admitted, deadlineNs);
+        return consensus.propose(loop, command, deadlineNs);
       }
       if (write.isAbandoned()) {
         return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
       }
-      return claim != Reserve.Claim.NONE && Machine.needsSpace(admitted)
-          ? member.reserve.propose(loop, admitted, deadlineNs, write, claim)
-          : consensus.propose(loop, admitted, deadlineNs, write);
+      return claim != Reserve.Claim.NONE && Machine.needsSpace(command)
+          ? member.reserve.propose(loop, command, deadlineNs, write, claim)
+          : consensus.propose(loop, command, deadlineNs, write);
     }
 
     private Future<Outcome> judge(View view) {
@@ -289,32 +274,18 @@ public final class Admission implements Proposals {
       EngineState state = view.engine().base().state();
       long safeBytes =
           leasesDue ? FullLeases.largeBytes(smallest) : FullLeases.limitBytes(smallest);
-      boolean heapAtRisk =
-          !(command.hasExpireLeases() || command.hasCompaction())
-              && Estimate.mostHeapBytes(state) > safeBytes;
+      boolean heapAtRisk = !command.hasCompaction() && Estimate.mostHeapBytes(state) > safeBytes;
       boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
       if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
-        return send(command);
+        return send();
       }
       long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
       long nowNs = loop.nowNs();
-      if (nowNs - postponedNs >= POSTPONED_NS) {
-        postponed = Set.of();
-      }
-      Set<Long> skipped = postponed;
       return member
           .readers
           .submit(
-              loop,
-              () -> measure(view, smallest, diskBytes, skipped, nowNs),
-              EtcdError.TOO_MANY_REQUESTS)
-          .compose(
-              fitting -> admit(fitting, diskAtRisk ? fitting.diskBytes : 0),
-              // Busy readers must not keep leases alive on a disk that has space (P22).
-              cause ->
-                  command.hasExpireLeases() && !smallest.diskFull()
-                      ? send(command)
-                      : Future.failedFuture(cause));
+              loop, () -> measure(view, smallest, diskBytes, nowNs), EtcdError.TOO_MANY_REQUESTS)
+          .compose(neededBytes -> admit(diskAtRisk ? neededBytes : 0));
     }
 
     /** Any other command is refused when it is applied, and must learn nothing about the keys. */
@@ -323,14 +294,10 @@ public final class Admission implements Proposals {
           || Authorizer.check(view.auth(), Caller.of(command), Access.of(command)) == null;
     }
 
-    /** Runs on a reader thread, and throws the refusal. */
-    private Fitting measure(
-        View view, Smallest smallest, long diskBytes, Set<Long> skipped, long nowNs) {
+    /** Returns the disk space that the command needs, or throws its refusal. On a reader thread. */
+    private long measure(View view, Smallest smallest, long diskBytes, long nowNs) {
       Refusals refusals = new Refusals(member.id, smallest);
       try (Snapshot snapshot = view.engine().snapshot()) {
-        if (command.hasExpireLeases()) {
-          return fittingLeases(snapshot, smallest, diskBytes, skipped);
-        }
         Estimate estimate =
             new Estimate(snapshot, smallest, smallest.revisionBytes(), diskBytes).add(footprint);
         if (command.hasCompaction()) {
@@ -348,67 +315,24 @@ public final class Admission implements Proposals {
         if (fullLease != 0) {
           throw refusals.leaseFull(fullLease);
         }
-        return new Fitting(command, estimate.diskBytes());
+        return estimate.diskBytes();
       }
     }
 
-    /** Leaves out the leases that do not fit: one large lease must not keep the others alive. */
-    private Fitting fittingLeases(
-        Snapshot snapshot, Smallest smallest, long diskBytes, Set<Long> skipped) {
-      ExpireLeases.Builder expiry = command.getExpireLeases().toBuilder().clearIds();
-      long usedBytes = 0;
-      for (long id : footprint.endedLeases()) {
-        Estimate lease = new Estimate(snapshot, smallest, UNLIMITED, diskBytes - usedBytes);
-        if (!skipped.contains(id) && lease.addLease(id).fits()) {
-          expiry.addIds(id);
-          usedBytes += lease.diskBytes();
-        }
-      }
-      return new Fitting(command.toBuilder().setExpireLeases(expiry).build(), usedBytes);
-    }
-
-    private Future<Outcome> admit(Fitting fitting, long diskBytes) {
-      if (command.hasExpireLeases() && !postponeAllBut(fitting.command.getExpireLeases())) {
-        return Future.failedFuture(tooLittleDisk());
-      }
+    private Future<Outcome> admit(long diskBytes) {
       if (diskBytes == 0) {
-        return send(fitting.command);
+        return send();
       }
       Reservation reservation = capacity.reserve(diskBytes);
       if (reservation == null) { // another command has taken the space meanwhile
         return judge(consensus.view());
       }
-      return send(fitting.command).onComplete(done -> end(reservation));
-    }
-
-    /** A command that has timed out may be committed; the view may be ahead of the status. */
-    private void end(Reservation reservation) {
-      reservation.endAt(
-          Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));
+      return send().onComplete(done -> reservation.endAfterProposal(consensus));
     }
 
     private EtcdException tooLittleDisk() {
       return new Refusals(member.id, capacity.smallest())
           .tooLittleDisk(command, 0, capacity.availableDiskBytes());
-    }
-
-    /** Returns whether any lease is left to expire now. */
-    private boolean postponeAllBut(ExpireLeases fitting) {
-      if (fitting.getIdsCount() == footprint.endedLeases().size()) {
-        return true;
-      }
-      Set<Long> all = new HashSet<>(postponed);
-      all.addAll(footprint.endedLeases());
-      fitting.getIdsList().forEach(all::remove);
-      if (postponed.isEmpty()) {
-        postponedNs = loop.nowNs();
-        LOG.warn(
-            "{} expired leases keep their keys: the disk has too little space to delete them;"
-                + " compact to the newest revision, delete their keys in parts, or free space",
-            all.size());
-      }
-      postponed = all;
-      return fitting.getIdsCount() > 0;
     }
   }
 }

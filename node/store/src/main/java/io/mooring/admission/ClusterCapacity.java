@@ -5,6 +5,7 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.machine.View;
+import io.mooring.raft.Consensus;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
@@ -87,6 +88,14 @@ public final class ClusterCapacity {
     /** Ends the reservation with the first measurement that includes a log index. */
     void endAt(long appliedIndex) {
       index = appliedIndex;
+    }
+
+    /**
+     * Ends the reservation of a command whose proposal has completed. One that has timed out may be
+     * committed, and the view may be ahead of the status.
+     */
+    void endAfterProposal(Consensus consensus) {
+      endAt(Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));
     }
   }
 

@@ -172,7 +172,7 @@ class DiskAdmissionTest extends AdmissionFixture {
     assertThat(view().leases().contains(LARGE_LEASE)).isTrue();
     assertThat(send(expiry(LARGE_LEASE)).failed()).isTrue();
     measured(5 * SPACE_BYTES);
-    scheduler.advance(Admission.POSTPONED_NS);
+    scheduler.advance(ExpiryAdmission.POSTPONED_NS);
     assertApplied(expiry(LARGE_LEASE));
     assertThat(view().leases().contains(LARGE_LEASE)).isFalse();
   }

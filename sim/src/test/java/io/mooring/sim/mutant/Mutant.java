@@ -44,8 +44,8 @@ enum Mutant {
       "a member that lags admits a delete by the keys that it has",
       "M16",
       "admission.Admission",
-      "return command.hasExpireLeases()\n? judge(",
-      "return command != null\n? judge("),
+      "return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);",
+      "return judge(consensus.view());"),
 
   // Votes and commits.
 
