@@ -1,6 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
@@ -25,13 +26,13 @@ final class DirectoryRecords {
 
   private final DataDirectory directory;
   private final Loop files;
+  private final CoalescingTask retry;
 
   /** Changed on the thread for files. */
   private volatile DirectoryFile current;
 
   // Confined to the thread for files.
   private DirectoryFile written;
-  private boolean retryScheduled;
 
   /**
    * Reads the file, or creates it. Blocks.
@@ -41,6 +42,7 @@ final class DirectoryRecords {
   DirectoryRecords(DataDirectory directory, Loop files) throws IOException {
     this.directory = directory;
     this.files = files;
+    this.retry = CoalescingTask.after(files, RETRY_NS, this::write);
     this.current = directory.directories();
     this.written = current;
   }
@@ -115,7 +117,7 @@ final class DirectoryRecords {
   }
 
   private void write() {
-    if (retryScheduled || current.equals(written)) {
+    if (retry.isScheduled() || current.equals(written)) {
       return;
     }
     try {
@@ -126,13 +128,7 @@ final class DirectoryRecords {
           "data-dir: {}: the ids of data directories are not stored yet: {}",
           directory.root(),
           e.getMessage());
-      retryScheduled = true;
-      files.timer(RETRY_NS, this::retry);
+      retry.schedule();
     }
-  }
-
-  private void retry() {
-    retryScheduled = false;
-    write();
   }
 }

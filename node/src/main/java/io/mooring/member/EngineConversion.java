@@ -10,6 +10,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.base.Check;
+import io.mooring.base.LogThrottle;
 import io.mooring.base.StartException;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
@@ -43,13 +44,12 @@ final class EngineConversion {
   private static final Logger LOG = LoggerFactory.getLogger(EngineConversion.class);
 
   private static final int CHUNK_BYTES = 256 << 10;
-  private static final long LOG_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final String from;
   private final ConfiguredEngine target;
   private final Host host;
   private final long beganNs = System.nanoTime();
-  private long loggedNs = beganNs;
+  private final LogThrottle progressLines = new LogThrottle(TimeUnit.SECONDS.toNanos(5));
   private volatile String step = "opening the old store";
 
   /**
@@ -180,18 +180,21 @@ final class EngineConversion {
   }
 
   private void begin(String next) {
-    step = next;
-    loggedNs = System.nanoTime();
-    LOG.info("{}", progress());
+    progressLines.reset();
+    report(next);
   }
 
   private void advance(String reached) throws IOException {
     if (host.closing().getAsBoolean()) {
       throw new IOException("the member was closed");
     }
+    report(reached);
+  }
+
+  private void report(String reached) {
     step = reached;
-    if (System.nanoTime() - loggedNs >= LOG_INTERVAL_NS) {
-      begin(reached);
+    if (progressLines.tryAcquire(System.nanoTime())) {
+      LOG.info("{}", progress());
     }
   }
 

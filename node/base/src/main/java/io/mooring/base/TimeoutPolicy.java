@@ -7,6 +7,12 @@ public final class TimeoutPolicy {
 
   private static final long PROCESSING_NS = TimeUnit.SECONDS.toNanos(5);
 
+  /**
+   * The request timeout at the default election timeout, for parts that do not know the setting.
+   */
+  public static final long DEFAULT_REQUEST_TIMEOUT_NS =
+      requestTimeoutNs(TimeUnit.SECONDS.toNanos(1));
+
   private TimeoutPolicy() {}
 
   /**

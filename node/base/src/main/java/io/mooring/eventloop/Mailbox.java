@@ -3,7 +3,6 @@ package io.mooring.eventloop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -18,12 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Mailbox<T> {
 
-  private final Loop loop;
   private final int capacity;
   private final Consumer<List<T>> receiver;
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger waiting = new AtomicInteger();
-  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final CoalescingTask drainTask;
 
   /** A loop that has a task queued which will wake the receiver. */
   private final AtomicReference<@Nullable Loop> waker = new AtomicReference<>();
@@ -36,7 +34,7 @@ public final class Mailbox<T> {
    * @param receiver takes the values of a turn, and owns the list
    */
   public Mailbox(Loop loop, int capacity, Consumer<List<T>> receiver) {
-    this.loop = loop;
+    this.drainTask = CoalescingTask.soon(loop, this::drain);
     this.capacity = capacity;
     this.receiver = receiver;
   }
@@ -84,8 +82,8 @@ public final class Mailbox<T> {
   }
 
   private void schedule() {
-    if (!scheduled.get() && !queue.isEmpty() && scheduled.compareAndSet(false, true)) {
-      loop.execute(this::drain);
+    if (!drainTask.isScheduled() && !queue.isEmpty()) {
+      drainTask.schedule();
     }
   }
 
@@ -95,8 +93,6 @@ public final class Mailbox<T> {
   }
 
   private void drain() {
-    // Cleared before polling, so that a later offer schedules another turn and no value is missed.
-    scheduled.set(false);
     List<T> turn = new ArrayList<>();
     for (T value = queue.poll(); value != null; value = queue.poll()) {
       turn.add(value);

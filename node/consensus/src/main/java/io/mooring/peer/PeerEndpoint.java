@@ -11,6 +11,7 @@ import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.dial.Connector;
 import io.mooring.net.vertx.NettyChannel;
@@ -42,9 +43,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class PeerEndpoint implements Handler<HttpServerRequest> {
-
-  /** Deadline of a request that has none of its own; the same as for requests of clients. */
-  private static final long DEFAULT_REQUEST_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
 
   private static final String GRPC = "application/grpc";
 
@@ -196,7 +194,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   private long deadlineNs(GrpcServerRequest<?, ?> request) {
     long timeoutNs = TimeUnit.MILLISECONDS.toNanos(request.timeout());
-    return loop.nowNs() + (timeoutNs == 0 ? DEFAULT_REQUEST_TIMEOUT_NS : timeoutNs);
+    return loop.nowNs() + (timeoutNs == 0 ? TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS : timeoutNs);
   }
 
   static <A> void respond(GrpcServerRequest<?, A> request, AsyncResult<A> answer) {

@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,30 +24,29 @@ final class PeerWarnings {
 
   private final Loop loop;
 
-  /** When each text was logged last, the oldest first. */
-  private final Map<String, Long> loggedAtNs = new LinkedHashMap<>();
+  /** By text; the one that was logged longest ago comes first. */
+  private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
 
   PeerWarnings(Loop loop) {
     this.loop = loop;
   }
 
   void warn(String text) {
-    long nowNs = loop.nowNs();
-    Long lastNs = loggedAtNs.get(text);
-    if (lastNs != null && nowNs - lastNs < REPEAT_NS) {
+    LogThrottle throttle = throttles.computeIfAbsent(text, first -> new LogThrottle(REPEAT_NS));
+    if (!throttle.tryAcquire(loop.nowNs())) {
       LOG.debug("again: {}", text);
       return;
     }
-    loggedAtNs.remove(text);
-    if (loggedAtNs.size() >= MAX_TEXTS) {
-      loggedAtNs.remove(loggedAtNs.keySet().iterator().next());
+    throttles.remove(text);
+    if (throttles.size() >= MAX_TEXTS) {
+      throttles.remove(throttles.keySet().iterator().next());
     }
-    loggedAtNs.put(text, nowNs);
+    throttles.put(text, throttle);
     LOG.warn("{}", text);
   }
 
   /** Makes every text news again, because the trouble is over. */
   void forget() {
-    loggedAtNs.clear();
+    throttles.clear();
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.catalogue;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
+import io.mooring.base.LogThrottle;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -19,15 +20,13 @@ public final class Admissions {
 
   private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
 
-  private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
-
   /** Memory that is promised to a registration. */
   public record Grant(Namespace namespace, long bytes) {}
 
   private final Supplier<CatalogueView> catalogue;
   private final Map<Namespace, Long> grantedBytes = new ConcurrentHashMap<>();
   private final AtomicLong refusals = new AtomicLong();
-  private final AtomicLong warnedNs = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NS);
+  private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
   Admissions(Supplier<CatalogueView> catalogue) {
     this.catalogue = catalogue;
@@ -78,9 +77,7 @@ public final class Admissions {
   }
 
   private void warnNowAndThen(String reason) {
-    long nowNs = System.nanoTime();
-    long lastNs = warnedNs.get();
-    if (nowNs - lastNs >= WARNING_INTERVAL_NS && warnedNs.compareAndSet(lastNs, nowNs)) {
+    if (warnings.tryAcquire(System.nanoTime())) {
       LOG.warn("registrations are refused: {}", reason);
     }
   }

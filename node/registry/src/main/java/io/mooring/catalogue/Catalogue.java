@@ -8,6 +8,7 @@ import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Limits;
 import io.mooring.config.catalogue.Source;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
@@ -104,8 +105,9 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private final CatalogueIndex index;
   private long revision;
   private long reloadNs;
-  private boolean refillPlanned;
   private boolean refillDue;
+  private final CoalescingTask nextRefill =
+      new CoalescingTask(this::afterRefillPause, this::refillSoon);
 
   /**
    * Creates a catalogue that does nothing until it is {@link #start started}.
@@ -322,7 +324,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     if (refilling) {
       timed(Reload::refill);
     } else if (changed && index.isIncomplete()) {
-      planRefill(); // there may be memory again, or what was left out may be gone
+      nextRefill.schedule(); // there may be memory again, or what was left out may be gone
     }
     if ((changed || refilling) && !thread.isShutdown()) {
       publish();
@@ -367,15 +369,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     }
   }
 
-  private void planRefill() {
-    if (!refillPlanned) {
-      refillPlanned = true;
-      schedule(this::refillSoon, Math.max(RETRY_NS, REFILL_PAUSE_FACTOR * reloadNs));
-    }
+  private void afterRefillPause(Runnable task) {
+    schedule(task, Math.max(RETRY_NS, REFILL_PAUSE_FACTOR * reloadNs));
   }
 
   private void refillSoon() {
-    refillPlanned = false;
     refillDue = true;
     wake();
   }

@@ -1,7 +1,8 @@
 package io.mooring.catalogue;
 
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -147,11 +148,8 @@ public final class CatalogueCursor {
 
   /** Listens on the catalogue's thread. */
   private final class WakeUp implements Runnable, Follower {
-    private final Loop loop;
-    private final long gatherNs;
     private final @Nullable Predicate<Change> relevant;
-    private final Runnable task;
-    private final AtomicBoolean planned = new AtomicBoolean();
+    private final CoalescingTask task;
 
     /** The changes that {@link #relevant} has seen. */
     private final CatalogueCursor examined = new CatalogueCursor(catalogue, historyOf);
@@ -159,24 +157,18 @@ public final class CatalogueCursor {
     private boolean foundRelevant;
 
     WakeUp(Loop loop, long gatherNs, @Nullable Predicate<Change> relevant, Runnable task) {
-      this.loop = loop;
-      this.gatherNs = gatherNs;
       this.relevant = relevant;
-      this.task = task;
+      Executor afterGathering = run -> loop.execute(() -> loop.timer(gatherNs, run));
+      this.task = new CoalescingTask(gatherNs == 0 ? loop::execute : afterGathering, task);
     }
 
     @Override
     public void run() {
       foundRelevant = relevant == null;
       examined.skipTo(examined.deliver(this));
-      if (foundRelevant && !paused && planned.compareAndSet(false, true)) {
-        loop.execute(gatherNs == 0 ? this::runTask : () -> loop.timer(gatherNs, this::runTask));
+      if (foundRelevant && !paused) {
+        task.schedule();
       }
-    }
-
-    private void runTask() {
-      planned.set(false); // first, or a view that appears during the task would be missed
-      task.run();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.mooring.dialect;
 
 import io.mooring.api.error.WireError;
+import io.mooring.base.LogThrottle;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.WebApi;
 import io.vertx.core.Handler;
@@ -16,13 +17,12 @@ import org.slf4j.LoggerFactory;
 public final class DialectServer implements Handler<RoutingContext> {
 
   private static final Logger LOG = LoggerFactory.getLogger(DialectServer.class);
-  private static final long WARNING_PAUSE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
   private final DialectLoop loop;
   private final DialectMeter meter;
   private final HttpPipeline pipeline;
-  private long quietUntilNs;
+  private final LogThrottle warnings = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
 
   public DialectServer(
       String name, DialectLoop loop, WebApi api, HttpPipeline.Parts parts, DialectMeter meter) {
@@ -30,7 +30,6 @@ public final class DialectServer implements Handler<RoutingContext> {
     this.loop = loop;
     this.meter = meter;
     this.pipeline = new HttpPipeline(parts, api, this::replied);
-    this.quietUntilNs = loop.nowNs();
   }
 
   @Override
@@ -49,8 +48,7 @@ public final class DialectServer implements Handler<RoutingContext> {
     if (error != null
         && status < 500
         && !request.method().equals(HttpMethod.GET)
-        && loop.nowNs() - quietUntilNs >= 0) {
-      quietUntilNs = loop.nowNs() + WARNING_PAUSE_NS;
+        && warnings.tryAcquire(loop.nowNs())) {
       LOG.warn(
           "{}: a write of {} was refused with {}: {}",
           name,

@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Check;
+import io.mooring.base.LogThrottle;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Probe;
@@ -23,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,8 +48,8 @@ public final class ProbePolicy {
   private final Supplier<MemberTable> members;
   private final HostResolver resolver;
   private final AtomicReference<@Nullable Members> known = new AtomicReference<>();
-  private final AtomicLong quietUntilNs = new AtomicLong(System.nanoTime());
-  private final AtomicLong refusalsQuietUntilNs = new AtomicLong(System.nanoTime());
+  private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final LogThrottle refusals = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
 
   /** The hosts of a membership, and the ports that are closed to probes on each of them. */
   private record Members(MemberTable table, Set<String> hosts, Set<Integer> ports) {}
@@ -96,21 +96,18 @@ public final class ProbePolicy {
   }
 
   private EtcdException refuse(Throwable cause) {
-    warn(refusalsQuietUntilNs, "a registration is refused: " + cause.getMessage());
+    warn(refusals, "a registration is refused: " + cause.getMessage());
     return new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
         .exception();
   }
 
   /** Logs at most once a minute, since one cause concerns many instances. */
   void warn(String text) {
-    warn(quietUntilNs, text);
+    warn(warnings, text);
   }
 
-  private static void warn(AtomicLong quietUntilNs, String text) {
-    long nowNs = System.nanoTime();
-    long untilNs = quietUntilNs.get();
-    if (nowNs - untilNs >= 0
-        && quietUntilNs.compareAndSet(untilNs, nowNs + TimeUnit.MINUTES.toNanos(1))) {
+  private static void warn(LogThrottle throttle, String text) {
+    if (throttle.tryAcquire(System.nanoTime())) {
       LOG.warn("{}", text);
     }
   }

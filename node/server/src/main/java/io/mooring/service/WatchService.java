@@ -8,6 +8,7 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
@@ -52,7 +53,7 @@ public final class WatchService {
   /** The users and roles against which the open watchers were last checked. */
   private AuthTable checkedAuth = AuthTable.OFF;
 
-  private boolean checkScheduled;
+  private final CoalescingTask nextCheck;
 
   /**
    * Limits for the responses that wait for clients, and the interval of leader checks.
@@ -88,6 +89,7 @@ public final class WatchService {
     this.consensus = consensus;
     this.access = access;
     this.hub = hub;
+    this.nextCheck = CoalescingTask.after(hub.loop(), CHECK_NS, this::checkStreams);
     this.bounds = bounds;
     this.queues = new WatchQueues(hub.loop(), bounds, memory);
   }
@@ -107,7 +109,6 @@ public final class WatchService {
    * This differs from etcd, where both go on for ever.
    */
   private void checkStreams() {
-    checkScheduled = false;
     AuthTable auth = consensus.view().auth();
     boolean authChanged = auth != checkedAuth;
     checkedAuth = auth;
@@ -121,9 +122,8 @@ public final class WatchService {
   }
 
   private void scheduleCheck() {
-    if (!checkScheduled && !streams.isEmpty()) {
-      checkScheduled = true;
-      hub.loop().timer(CHECK_NS, this::checkStreams);
+    if (!streams.isEmpty()) {
+      nextCheck.schedule();
     }
   }
 

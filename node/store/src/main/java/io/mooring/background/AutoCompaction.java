@@ -4,6 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
@@ -39,7 +40,6 @@ public final class AutoCompaction {
   private static final Logger LOG = LoggerFactory.getLogger(AutoCompaction.class);
   private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
   private static final long REVISION_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
-  private static final long PROPOSAL_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
   private static final int SAMPLES_PER_INTERVAL = 10;
 
   private final Loop loop;
@@ -211,7 +211,7 @@ public final class AutoCompaction {
         .propose(
             loop,
             Command.newBuilder().setByMember(true).setCompaction(request).build(),
-            nowNs + PROPOSAL_TIMEOUT_NS)
+            nowNs + TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
         .onSuccess(
             outcome -> {
               if (outcome.refusal() == null || outcome.refusal() == EtcdError.COMPACTED) {

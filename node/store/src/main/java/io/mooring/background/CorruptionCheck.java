@@ -3,6 +3,7 @@ package io.mooring.background;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.hash.StateHash;
@@ -21,7 +22,6 @@ public final class CorruptionCheck {
 
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionCheck.class);
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-  private static final long PROPOSAL_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
 
   private final Loop loop;
   private final Periodic timer;
@@ -69,7 +69,7 @@ public final class CorruptionCheck {
         .propose(
             loop,
             Command.newBuilder().setCheckState(check).build(),
-            loop.nowNs() + PROPOSAL_TIMEOUT_NS)
+            loop.nowNs() + TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
         .onComplete(
             done -> {
               inFlight = false;

@@ -8,6 +8,7 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
 import io.mooring.membership.NewcomerDecision.Ask;
 import io.mooring.membership.NewcomerDecision.Findings;
@@ -83,7 +84,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   private KnownCluster known;
 
   private long startedNs;
-  private long loggedNs;
+  private final LogThrottle repeatedReason = new LogThrottle(REPEAT_LOG_NS);
   private volatile String waitingFor = "asking the other members";
 
   /**
@@ -286,9 +287,11 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   }
 
   private void askLater(String reason) {
-    if (!reason.equals(waitingFor) || loop.nowNs() - loggedNs >= REPEAT_LOG_NS) {
+    if (!reason.equals(waitingFor)) {
+      repeatedReason.reset();
+    }
+    if (repeatedReason.tryAcquire(loop.nowNs())) {
       LOG.info("this member has no data yet: {}", reason);
-      loggedNs = loop.nowNs();
     }
     waitingFor = reason;
     loop.timer(electionTimeoutNs / ROUNDS_PER_TIMEOUT, this::askAll);

@@ -1,9 +1,9 @@
 package io.mooring.raft;
 
 import io.mooring.base.Check;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Holds the newest view of the machine and wakes the raft loop for it, but only when the loop waits
@@ -16,9 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class AppliedViewSignal {
 
-  private final Loop loop;
-  private final Runnable turn;
-  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final CoalescingTask turn;
   private volatile View view;
 
   /** Whether the loop waits. It does from the start, for the end of the replay. */
@@ -27,12 +25,11 @@ final class AppliedViewSignal {
   /**
    * Begins with the view of the engine as it was opened.
    *
-   * @param turn runs on the loop for a new view; it must begin with {@link #taken}
+   * @param turn runs on the loop for a new view
    */
   AppliedViewSignal(Loop loop, View view, Runnable turn) {
-    this.loop = loop;
     this.view = view;
-    this.turn = turn;
+    this.turn = CoalescingTask.soon(loop, turn);
   }
 
   /** The newest view. Any thread. */
@@ -44,14 +41,9 @@ final class AppliedViewSignal {
   void published(View now) {
     Check.that(now.appliedIndex() >= view.appliedIndex(), "applied index fell (R9)");
     view = now;
-    if (awaited && scheduled.compareAndSet(false, true)) {
-      loop.execute(turn);
+    if (awaited) {
+      turn.schedule();
     }
-  }
-
-  /** The scheduled turn begins. Called before it reads the view, so no later view is missed. */
-  void taken() {
-    scheduled.set(false);
   }
 
   /**

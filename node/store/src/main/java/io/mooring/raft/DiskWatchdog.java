@@ -1,5 +1,6 @@
 package io.mooring.raft;
 
+import io.mooring.base.LogThrottle;
 import io.mooring.raft.core.Raft;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,6 +21,8 @@ final class DiskWatchdog {
 
   private final long tickNs;
   private final Consumer<String> warn;
+  private final LogThrottle unfinishedWarnings = new LogThrottle(WARNING_INTERVAL_NS);
+  private final LogThrottle slowWarnings = new LogThrottle(WARNING_INTERVAL_NS);
 
   /** Age of the write in flight; 0 for none. */
   private int ticks;
@@ -29,10 +32,8 @@ final class DiskWatchdog {
   /** Whether there was a warning about the write in flight. */
   private boolean warned;
 
-  /** Time until the next warning of an unfinished write, and of a finished slow one. */
-  private long unfinishedPauseNs;
-
-  private long slowPauseNs;
+  /** The sum of all ticks, which is the clock of the warnings. */
+  private long nowNs;
 
   /** Slow writes since the last warning of one. */
   private int slowWrites;
@@ -59,8 +60,7 @@ final class DiskWatchdog {
    * @param nowTransferee the member that leadership is being transferred to; 0 for none
    */
   void tick(int nowTicks, long nowTransferee) {
-    unfinishedPauseNs -= tickNs;
-    slowPauseNs -= tickNs;
+    nowNs += tickNs;
     if (nowTicks < ticks) {
       finished(ticks * tickNs);
     }
@@ -73,9 +73,8 @@ final class DiskWatchdog {
             ("the disk has not finished a write to the log for %d ms:"
                     + " leadership is handed over to member %x")
                 .formatted(TimeUnit.NANOSECONDS.toMillis(unfinishedNs), nowTransferee));
-      } else if (unfinishedPauseNs <= 0) {
+      } else if (unfinishedWarnings.tryAcquire(nowNs)) {
         warned = true;
-        unfinishedPauseNs = WARNING_INTERVAL_NS;
         warn.accept(
             "the disk has not finished a write to the log for %d ms"
                 .formatted(TimeUnit.NANOSECONDS.toMillis(unfinishedNs)));
@@ -89,7 +88,10 @@ final class DiskWatchdog {
       return;
     }
     slowWrites++;
-    if (warned || slowPauseNs <= 0) {
+    if (warned) {
+      slowWarnings.reset();
+    }
+    if (slowWarnings.tryAcquire(nowNs)) {
       warn.accept(
           ("slow disk: a write to the log took %d ms,"
                   + " %d took longer than %d ms since the last such warning")
@@ -97,7 +99,6 @@ final class DiskWatchdog {
                   TimeUnit.NANOSECONDS.toMillis(tookNs),
                   slowWrites,
                   TimeUnit.NANOSECONDS.toMillis(SLOW_NS)));
-      slowPauseNs = WARNING_INTERVAL_NS;
       slowWrites = 0;
     }
     warned = false;

@@ -4,6 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
@@ -85,6 +86,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private final long maxMessageInboxBytes;
   private final MembershipSync membership;
   private final AppliedViewSignal appliedView;
+  private final CoalescingTask timeoutCheck;
   private final RaftStatusPublisher status;
 
   /** Set by the first call of {@link #stop}: new requests are refused from then on. */
@@ -107,7 +109,6 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private @Nullable Raft raft;
 
   private SoftState soft = new SoftState(Role.Kind.FOLLOWER, 0, 0);
-  private boolean timeoutCheckScheduled;
 
   /** From handing the last append to the log until it was durable. */
   private long logWriteNs;
@@ -151,6 +152,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       FatalHandler fatal) {
     this.config = config;
     this.loop = loop;
+    this.timeoutCheck = CoalescingTask.after(loop, TIMEOUT_CHECK_NS, this::checkTimeouts);
     this.log = recovery.log();
     this.transport = transport;
     this.snapshots = snapshots;
@@ -477,7 +479,6 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void onApplied() {
-    appliedView.taken();
     if (raft == null) {
       membership.replayed();
       Check.present(replay, "applied before the replay began").applied(view());
@@ -669,14 +670,12 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void scheduleTimeoutCheck() {
     boolean idle = proposals.isEmpty() && reads.isEmpty() && leadershipTransfers.isEmpty();
-    if (!timeoutCheckScheduled && !idle) {
-      timeoutCheckScheduled = true;
-      loop.timer(TIMEOUT_CHECK_NS, this::checkTimeouts);
+    if (!idle) {
+      timeoutCheck.schedule();
     }
   }
 
   private void checkTimeouts() {
-    timeoutCheckScheduled = false;
     guarded(
         () -> {
           long nowNs = loop.nowNs();

@@ -1,6 +1,7 @@
 package io.mooring.raft;
 
 import io.mooring.base.Check;
+import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.Membership;
@@ -8,7 +9,6 @@ import io.mooring.machine.View;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class RaftVerticle extends VerticleBase implements AppliedListener {
 
   /** How long a stop waits for writes and reads that are in progress, as in etcd. */
-  private static final long STOP_GRACE_NS = TimeUnit.SECONDS.toNanos(7);
+  private static final long STOP_GRACE_NS = TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS;
 
   /** The network between members, as this verticle starts and stops it. */
   public interface Network extends RaftTransport {

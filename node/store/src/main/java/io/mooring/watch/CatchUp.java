@@ -5,6 +5,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.read.ReaderPool;
 import io.mooring.watch.HistoryReader.Slice;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ final class CatchUp {
   private static final long PAUSE_STEP_NS = 1_000_000;
 
   private final WatchHub hub;
+  private final CoalescingTask retry;
   private final WatchLimits limits;
   private final ReaderPool readers;
   private final CatchUpPin pin;
@@ -57,10 +59,10 @@ final class CatchUp {
 
   private final List<Group> busy = new ArrayList<>();
   private boolean lowestIsNext = true;
-  private boolean retryScheduled;
 
   CatchUp(WatchHub hub, WatchLimits limits, ReaderPool readers, PinRegistry pins) {
     this.hub = hub;
+    this.retry = CoalescingTask.after(hub.loop(), RETRY_NS, this::startReads);
     this.limits = limits;
     this.readers = readers;
     this.pin = new CatchUpPin(pins);
@@ -156,7 +158,7 @@ final class CatchUp {
 
   /** Starts as many reads as the limit allows. */
   void startReads() {
-    while (busy.size() < limits.maxSlicesInFlight() && !retryScheduled) {
+    while (busy.size() < limits.maxSlicesInFlight() && !retry.isScheduled()) {
       Map.Entry<Long, Group> picked = lowestIsNext ? idle.pollFirstEntry() : idle.pollLastEntry();
       if (picked == null) {
         return;
@@ -232,16 +234,7 @@ final class CatchUp {
 
   private void retryLater(Group group) {
     makeIdle(group);
-    if (!retryScheduled) {
-      retryScheduled = true;
-      hub.loop()
-          .timer(
-              RETRY_NS,
-              () -> {
-                retryScheduled = false;
-                startReads();
-              });
-    }
+    retry.schedule();
   }
 
   /**

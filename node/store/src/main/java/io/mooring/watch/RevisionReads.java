@@ -1,6 +1,7 @@
 package io.mooring.watch;
 
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.read.ReaderPool;
 import java.util.ArrayDeque;
 import org.slf4j.Logger;
@@ -30,13 +31,14 @@ final class RevisionReads {
   }
 
   private final WatchHub hub;
+  private final CoalescingTask retry;
   private final ReaderPool readers;
   private final ArrayDeque<Read<?>> waiting = new ArrayDeque<>();
   private int running;
-  private boolean retryScheduled;
 
   RevisionReads(WatchHub hub, ReaderPool readers) {
     this.hub = hub;
+    this.retry = CoalescingTask.after(hub.loop(), CatchUp.RETRY_NS, this::startReads);
     this.readers = readers;
   }
 
@@ -51,7 +53,9 @@ final class RevisionReads {
   }
 
   private void startReads() {
-    while (running < hub.limits().maxSlicesInFlight() && !retryScheduled && !waiting.isEmpty()) {
+    while (running < hub.limits().maxSlicesInFlight()
+        && !retry.isScheduled()
+        && !waiting.isEmpty()) {
       Read<?> read = waiting.remove();
       MvccEngine engine = hub.latestView().engine();
       if (!read.wanted()) {
@@ -90,15 +94,6 @@ final class RevisionReads {
 
   private void retryLater(Read<?> read) {
     waiting.add(read);
-    if (!retryScheduled) {
-      retryScheduled = true;
-      hub.loop()
-          .timer(
-              CatchUp.RETRY_NS,
-              () -> {
-                retryScheduled = false;
-                startReads();
-              });
-    }
+    retry.schedule();
   }
 }

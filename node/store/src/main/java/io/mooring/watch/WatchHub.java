@@ -6,6 +6,7 @@ import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.machine.View;
@@ -76,8 +77,8 @@ public final class WatchHub implements EventSink {
   /** Number of streams since the start. */
   private long openedStreams;
 
-  private boolean drainScheduled;
-  private boolean catchUpScheduled;
+  private final CoalescingTask nextDrain;
+  private final CoalescingTask nextCatchUp;
 
   /**
    * Creates a hub; the caller registers it with the apply driver, then calls {@link #start}.
@@ -104,6 +105,8 @@ public final class WatchHub implements EventSink {
     this.catchUp = new CatchUp(this, limits, readers, pins);
     this.revisionReads = new RevisionReads(this, readers);
     this.mailbox = new Mailbox<>(loop, limits.maxQueuedBatches(), this::receive);
+    this.nextDrain = CoalescingTask.soon(loop, this::drainBacklog);
+    this.nextCatchUp = CoalescingTask.soon(loop, catchUp::startReads);
   }
 
   /** Moves to the member's revision, because earlier events were not offered to this hub. */
@@ -193,14 +196,13 @@ public final class WatchHub implements EventSink {
 
   private void receive(List<EventBatch> turn) {
     backlog.addAll(turn);
-    if (!drainScheduled) {
+    if (!nextDrain.isScheduled()) {
       drainBacklog();
     }
   }
 
   /** Delivers a limited part of the backlog, and schedules the rest. */
   private void drainBacklog() {
-    drainScheduled = false;
     if (matched.isEmpty()) {
       matchBacklog();
     }
@@ -209,8 +211,7 @@ public final class WatchHub implements EventSink {
       answerProgressRequests();
     }
     if (!matched.isEmpty() || !backlog.isEmpty()) {
-      drainScheduled = true;
-      loop.execute(this::drainBacklog);
+      nextDrain.schedule();
     }
   }
 
@@ -478,14 +479,7 @@ public final class WatchHub implements EventSink {
       return;
     }
     catchUp.add(watcher);
-    if (!catchUpScheduled) {
-      catchUpScheduled = true;
-      loop.execute(
-          () -> {
-            catchUpScheduled = false;
-            catchUp.startReads();
-          });
-    }
+    nextCatchUp.schedule();
   }
 
   /** Removes a watcher that is about to close. */

@@ -21,7 +21,6 @@ class AppliedViewSignalTest {
   private final AppliedViewSignal signal = new AppliedViewSignal(loop, upTo(0), this::turn);
 
   private void turn() {
-    signal.taken();
     turns.add(signal.view().appliedIndex());
   }
 

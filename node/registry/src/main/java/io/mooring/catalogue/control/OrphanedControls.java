@@ -1,5 +1,6 @@
 package io.mooring.catalogue.control;
 
+import io.mooring.base.TimeoutPolicy;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.InstanceName;
@@ -54,7 +55,6 @@ public final class OrphanedControls {
   /** A failed sweep is repeated after this time at the latest. */
   private static final long MAX_PAUSE_MS = TimeUnit.MINUTES.toMillis(1);
 
-  private static final long REQUEST_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
   private static final int PAGE_KEYS = 256;
 
   private final Loop loop;
@@ -198,6 +198,6 @@ public final class OrphanedControls {
   }
 
   private Requester member() {
-    return registrar.member().withTimeout(REQUEST_TIMEOUT_NS);
+    return registrar.member().withTimeout(TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS);
   }
 }

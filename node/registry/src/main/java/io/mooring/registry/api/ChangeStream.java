@@ -10,6 +10,7 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Selection;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.registry.web.Arguments;
 import io.mooring.service.call.CallContext;
@@ -35,6 +36,7 @@ final class ChangeStream {
   private static final int TURN_BYTES = 32 << 10;
 
   private final Loop loop;
+  private final CoalescingTask nextTurn;
   private final CatalogueService access;
   private final HttpServerResponse response;
   private final Arguments arguments;
@@ -50,7 +52,6 @@ final class ChangeStream {
   private long knownUpTo;
 
   private boolean progressDue;
-  private boolean scheduled;
   private boolean closed;
   private Loop.@Nullable Timer progress;
 
@@ -63,6 +64,7 @@ final class ChangeStream {
       Arguments arguments,
       HttpServerResponse response) {
     this.loop = loop;
+    this.nextTurn = CoalescingTask.soon(loop, this::turn);
     this.cursor = new CatalogueCursor(catalogue);
     this.access = access;
     this.reader = reader;
@@ -119,14 +121,10 @@ final class ChangeStream {
 
   /** Sends what is new, in a later turn of the loop. */
   void schedule() {
-    if (!scheduled) {
-      scheduled = true;
-      loop.execute(this::turn);
-    }
+    nextTurn.schedule();
   }
 
   private void turn() {
-    scheduled = false;
     if (closed || response.closed() || response.ended() || response.writeQueueFull()) {
       return;
     }

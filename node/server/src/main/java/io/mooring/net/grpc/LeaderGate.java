@@ -1,5 +1,6 @@
 package io.mooring.net.grpc;
 
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,14 +21,12 @@ public final class LeaderGate {
 
   static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private final Loop loop;
+  private final CoalescingTask nextCheck;
   private final LongSupplier leaderlessNs;
   private final long electionTimeoutNs;
 
   /** In the order of arrival. Bounded by the limits on connections and streams. */
   private final Set<Waiter> waiters = new LinkedHashSet<>();
-
-  private boolean scheduled;
 
   /** A call that is held. */
   interface Waiter {
@@ -42,7 +41,7 @@ public final class LeaderGate {
    *     not block
    */
   public LeaderGate(Loop loop, LongSupplier leaderlessNs, long electionTimeoutNs) {
-    this.loop = loop;
+    this.nextCheck = CoalescingTask.after(loop, CHECK_NS, this::check);
     this.leaderlessNs = leaderlessNs;
     this.electionTimeoutNs = electionTimeoutNs;
   }
@@ -70,14 +69,8 @@ public final class LeaderGate {
           waiter.released(missingNs == 0);
         }
       }
-    } else if (!scheduled && !waiters.isEmpty()) {
-      scheduled = true;
-      loop.timer(CHECK_NS, this::checkAgain);
+    } else if (!waiters.isEmpty()) {
+      nextCheck.schedule();
     }
-  }
-
-  private void checkAgain() {
-    scheduled = false;
-    check();
   }
 }
