@@ -181,6 +181,14 @@ class FileSpaceTest {
   }
 
   @Test
+  void aHalvedMapIsTheLargestSize() {
+    long beyondAllAddresses = 1L << 58;
+    try (LmdbStore store = open(beyondAllAddresses)) {
+      assertThat(store.sizes().maxBytes()).isBetween(MAP_BYTES, beyondAllAddresses / 2);
+    }
+  }
+
+  @Test
   @Covers("S20")
   void aStoreThatHasFilledItsMapOpensWithSpaceForDeletesOnly() {
     long mapBytes = 8 * MIB;
