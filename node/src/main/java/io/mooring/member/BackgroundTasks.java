@@ -53,6 +53,7 @@ final class BackgroundTasks {
 
   private final MemberCore core;
   private final ReaderPool readers;
+  private final Admission.Shared sharedAdmission;
   private final CatalogueReader catalogue;
   private final LongSupplier failedCalls;
   private final SampleFile revisionSamples;
@@ -68,9 +69,14 @@ final class BackgroundTasks {
    * @param failedCalls number of client calls that have failed because of the server
    */
   BackgroundTasks(
-      MemberCore core, ReaderPool readers, CatalogueReader catalogue, LongSupplier failedCalls) {
+      MemberCore core,
+      ReaderPool readers,
+      Admission.Shared sharedAdmission,
+      CatalogueReader catalogue,
+      LongSupplier failedCalls) {
     this.core = core;
     this.readers = readers;
+    this.sharedAdmission = sharedAdmission;
     this.catalogue = catalogue;
     this.failedCalls = failedCalls;
     DataDirectory directory = core.storage().directory();
@@ -80,7 +86,7 @@ final class BackgroundTasks {
   /** Builds the tasks, on their loop. */
   LeaseVerticle.Tasks build(Loop loop) {
     RaftDriver raft = core.raft();
-    Admission admission = new Admission(core.admission(readers), 0);
+    Admission admission = new Admission(sharedAdmission, 0);
     long memberId = core.info().memberId();
     SpaceQuota quota = core.quota();
     LeaseTiming timing = LeaseTiming.of(core.config().timing().electionTimeoutNs());

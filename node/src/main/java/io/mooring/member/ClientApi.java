@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.admission.Admission;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.audit.Auditor;
@@ -94,6 +95,7 @@ final class ClientApi {
   private final RaftDriver consensus;
   private final LeaseExpiry leases;
   private final Readers readers;
+  private final Admission.Shared admission;
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
   private final RequestBudget requests;
@@ -122,6 +124,7 @@ final class ClientApi {
       MemberCore core,
       LeaseVerticle background,
       Readers readers,
+      Admission.Shared admission,
       GrpcStats grpcStats,
       Logins logins,
       Catalogue catalogue,
@@ -130,6 +133,7 @@ final class ClientApi {
     this.core = core;
     this.catalogue = catalogue;
     this.dns = dns;
+    this.admission = admission;
     this.vertx = core.loops().vertx();
     this.member = core.info();
     this.timing = core.config().timing();
@@ -325,8 +329,7 @@ final class ClientApi {
             timing.electionTimeoutNs(),
             LeaseService.minTtlSeconds(timing.heartbeatMs(), timing.electionTimeoutMs()),
             new SecureRandom()::nextLong),
-        new ServiceFactory.Cluster(
-            consensus, core.admission(readers), core.network().leaderClient(), leases),
+        new ServiceFactory.Cluster(consensus, admission, core.network().leaderClient(), leases),
         new ServiceFactory.Store(apply::view, apply::addEventSink, core.storage().pins(), readers),
         memory,
         logins.tokens(),

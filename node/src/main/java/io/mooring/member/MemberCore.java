@@ -403,8 +403,8 @@ public final class MemberCore {
     return raft.driver();
   }
 
-  /** Makes what the admission of some loops shares, once started. */
-  Admission.Shared admission(ReaderPool readers) {
+  /** Creates what the admission of all loops shares. To be called once, after the start. */
+  Admission.Shared newAdmission(ReaderPool readers) {
     return new Admission.Shared(info.memberId(), raft(), readers, capacity, quota, disk::isFull);
   }
 

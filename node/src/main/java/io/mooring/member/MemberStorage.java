@@ -7,6 +7,7 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.Check;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
@@ -54,39 +55,40 @@ public final class MemberStorage {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
+  private final NodeConfig config;
   private final Host host;
   private final ConfiguredEngine configured;
   private final DataDirectory directory;
   private final EngineEvents engineEvents;
-  private final PinRegistry pins;
-  private final MvccEngine engine;
-  private final SegmentLog log;
-  private final Bootstrap bootstrap;
-  private final DirectoryRecords directories;
-  private final boolean blank;
-  private final long replayIndex;
+  private final PinRegistry pins = new PinRegistry();
 
+  // Set by the steps of open.
+  private @Nullable MvccEngine engine;
+  private @Nullable SegmentLog log;
+  private @Nullable DirectoryRecords directories;
+  private Bootstrap bootstrap;
+  private boolean blank;
+  private long replayIndex;
+
+  /** Opens the data directory, which holds a store of the engine {@code held}. */
   private MemberStorage(
+      NodeConfig config,
       Host host,
       ConfiguredEngine configured,
-      DataDirectory directory,
-      EngineEvents engineEvents,
-      PinRegistry pins,
-      MvccEngine engine,
-      SegmentLog log,
+      ConfiguredEngine held,
       Bootstrap bootstrap,
-      DirectoryRecords directories) {
+      FatalHandler fatal) {
+    this.config = config;
     this.host = host;
     this.configured = configured;
-    this.directory = directory;
-    this.engineEvents = engineEvents;
     this.bootstrap = bootstrap;
-    this.pins = pins;
-    this.engine = engine;
-    this.log = log;
-    this.directories = directories;
-    this.blank = log.previous().index() == 0 && log.last().index() <= InitialEntries.FIRST_INDEX;
-    this.replayIndex = log.commitIndex();
+    this.engineEvents = new EngineEvents(fatal);
+    this.directory =
+        DataDirectory.open(
+            config.dataDir(),
+            held.format(bootstrap.identity()),
+            config.disk().walDir(),
+            Syncs.of(config.disk().syncs()));
   }
 
   /**
@@ -110,7 +112,6 @@ public final class MemberStorage {
       Function<StartProbes, InternalListeners> listenForProbes,
       Loop files,
       FatalHandler fatal) {
-    // Only a first start takes the identity from the settings; later the directory has it.
     FormatFile stored = MemberFolder.format(given.dataDir());
     EtcdDirectory.check(given, stored == null);
     Engines engines = Engines.find();
@@ -118,6 +119,8 @@ public final class MemberStorage {
     boolean converts = stored != null && !stored.engine().equals(configured.provider().name());
     ConfiguredEngine held =
         stored != null && converts ? engines.configureFormer(stored.engine(), given) : configured;
+
+    // Only a first start takes the identity from the settings; later the directory has it.
     Identity owner = stored == null ? null : stored.identity();
     NodeConfig config = owner == null ? discovery.apply(given) : given;
     Bootstrap bootstrap;
@@ -126,15 +129,8 @@ public final class MemberStorage {
     } else {
       bootstrap = config.cluster().auto() ? automatic.begin() : Bootstrap.of(config, probe);
     }
-    DataDirectory directory =
-        DataDirectory.open(
-            config.dataDir(),
-            held.format(bootstrap.identity()),
-            config.disk().walDir(),
-            Syncs.of(config.disk().syncs()));
-    EngineEvents events = new EngineEvents(fatal);
-    MvccEngine engine = null;
-    SegmentLog log = null;
+
+    MemberStorage storage = new MemberStorage(config, host, configured, held, bootstrap, fatal);
     InternalListeners probes = null;
     try {
       EngineConversion conversion = null;
@@ -142,67 +138,26 @@ public final class MemberStorage {
         conversion = new EngineConversion(held.provider().name(), configured, host);
         probes = listenForProbes.apply(new StartProbes("storage", conversion::progress));
       }
-      PinRegistry pins = new PinRegistry();
-      LogConfig logConfig = logConfig(directory).withSegmentBytes(host.logSegmentBytes());
-      FileStore logFiles =
-          host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
-      SegmentLog.checkOwner(logFiles, logConfig);
-      directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
-      long storeBytes = directory.engines().liveBytes();
-      engine =
-          held.open(
-              EngineConfig.of(
-                  directory.engines().live(),
-                  events,
-                  pins,
-                  storeBytes,
-                  host.resources().heapBytes()));
-      log = openLog(directory, logFiles, logConfig, engine, files);
-      Recovery.check(log, engine.state());
-      RestoreCheck.check(config, log, engine);
+      storage.openEngineAndLog(held, files);
       if (conversion != null) {
-        MvccEngine old = engine;
-        engine = null; // the conversion closes it
-        engine = conversion.run(directory, old, events, pins);
+        storage.convert(conversion);
       }
-      DirectoryRecords directories = new DirectoryRecords(directory, files);
-      boolean forced = false;
-      if (bootstrap.founding() != null) {
-        InitialEntries.first(log, bootstrap.founding());
-      } else if (owner != null) {
-        DirectoryFile file = directories.file();
-        forced = ForcedCluster.atStart(config, directory, file.previousStart(), log, engine);
-        CopyCheck.check(config, owner.memberId(), file, log, engine);
-      }
-      if (owner != null && engine.state().appliedIndex() == 0 && log.commitIndex() == 0) {
-        bootstrap =
+      boolean forced = storage.establishCluster(owner, files);
+      if (owner != null && storage.hasCommittedNothing()) {
+        storage.bootstrap =
             config.cluster().auto()
                 ? automatic.resume(owner)
                 : Bootstrap.rejoin(discovery.apply(config), probe, owner);
       }
-      if (!config.disk().syncs()) {
-        LOG.warn(
-            "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
-                + " never use it for data that matters");
-      }
-      directory.seal();
-      directory.warnIfShared();
-      directories.started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
-      return new MemberStorage(
-          host, configured, directory, events, pins, engine, log, bootstrap, directories);
+      storage.recordStart(forced);
+      return storage;
     } catch (IOException | LogException | EngineException e) {
-      close(log, engine, directory);
-      throw new StartException("data-dir: " + directory.root() + ": " + e.getMessage());
+      storage.close();
+      throw new StartException("data-dir: " + storage.directory.root() + ": " + e.getMessage());
     } catch (AutoBootstrap.RemovedException e) {
-      boolean blank = log != null && log.last().index() == 0;
-      close(log, engine, directory);
-      if (!blank) {
-        throw e;
-      }
-      DataDirectory.discardMember(directory.root());
-      throw new StartException(Exclusion.dropped(directory.format().identity().memberId()));
+      throw storage.closeAsRemoved(e);
     } catch (RuntimeException | LinkageError e) {
-      close(log, engine, directory);
+      storage.close();
       throw e;
     } finally {
       if (probes != null) {
@@ -211,31 +166,80 @@ public final class MemberStorage {
     }
   }
 
-  private static void close(
-      @Nullable SegmentLog log, @Nullable MvccEngine engine, DataDirectory directory) {
-    CloseSequence closing = new CloseSequence();
-    if (log != null) {
-      closing.then("closing the log", () -> log.close(false));
-    }
-    if (engine != null) {
-      closing.then("closing the engine", engine::close);
-    }
-    closing.then("releasing the data directory", directory::close);
-  }
-
-  private static LogConfig logConfig(DataDirectory directory) {
-    Identity identity = directory.format().identity();
+  private void openEngineAndLog(ConfiguredEngine held, Loop files) throws IOException {
     SecureRandom random = new SecureRandom();
-    return LogConfig.of(identity.clusterId(), identity.memberId(), random::nextLong);
+    LogConfig logConfig =
+        LogConfig.of(identity().clusterId(), identity().memberId(), random::nextLong)
+            .withSegmentBytes(host.logSegmentBytes());
+    FileStore logFiles =
+        host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
+    SegmentLog.checkOwner(logFiles, logConfig);
+
+    directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
+    long storeBytes = directory.engines().liveBytes();
+    long heapBytes = host.resources().heapBytes();
+    Path live = directory.engines().live();
+    engine = held.open(EngineConfig.of(live, engineEvents, pins, storeBytes, heapBytes));
+    log =
+        directory.fresh() && !SegmentLog.exists(logFiles)
+            ? SegmentLog.create(logFiles, logConfig, files)
+            : SegmentLog.open(logFiles, logConfig, files, engine.state().appliedIndex());
+
+    Recovery.check(log, engine.state());
+    RestoreCheck.check(config, log, engine);
   }
 
-  private static SegmentLog openLog(
-      DataDirectory directory, FileStore store, LogConfig config, MvccEngine engine, Loop files)
-      throws IOException {
-    boolean created = directory.fresh() && !SegmentLog.exists(store);
-    return created
-        ? SegmentLog.create(store, config, files)
-        : SegmentLog.open(store, config, files, engine.state().appliedIndex());
+  private void convert(EngineConversion conversion) throws IOException {
+    MvccEngine old = engine();
+    engine = null; // the conversion closes it
+    engine = conversion.run(directory, old, engineEvents, pins);
+  }
+
+  /**
+   * Writes the first entries of a new cluster, or checks that the data may rejoin its cluster.
+   *
+   * @param owner null at a first start
+   * @return whether this start has forced a new cluster
+   */
+  private boolean establishCluster(@Nullable Identity owner, Loop files) throws IOException {
+    directories = new DirectoryRecords(directory, files);
+    boolean forced = false;
+    if (bootstrap.founding() != null) {
+      InitialEntries.first(log(), bootstrap.founding());
+    } else if (owner != null) {
+      DirectoryFile file = directories.file();
+      forced = ForcedCluster.atStart(config, directory, file.previousStart(), log(), engine());
+      CopyCheck.check(config, owner.memberId(), file, log(), engine());
+    }
+    return forced;
+  }
+
+  private boolean hasCommittedNothing() {
+    return engine().state().appliedIndex() == 0 && log().commitIndex() == 0;
+  }
+
+  private void recordStart(boolean forced) throws IOException {
+    if (!config.disk().syncs()) {
+      LOG.warn(
+          "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
+              + " never use it for data that matters");
+    }
+    directory.seal();
+    directory.warnIfShared();
+    directories().started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
+    blank = log().previous().index() == 0 && log().last().index() <= InitialEntries.FIRST_INDEX;
+    replayIndex = log().commitIndex();
+  }
+
+  /** Returns the error of the start. A member without entries also discards its identity. */
+  private RuntimeException closeAsRemoved(AutoBootstrap.RemovedException removed) {
+    boolean empty = log != null && log.last().index() == 0;
+    close();
+    if (!empty) {
+      return removed;
+    }
+    DataDirectory.discardMember(directory.root());
+    return new StartException(Exclusion.dropped(identity().memberId()));
   }
 
   /** The cluster and the member to which the data belongs. */
@@ -255,7 +259,7 @@ public final class MemberStorage {
 
   /** The ids of this data directory and of those of the other members. */
   DirectoryRecords directories() {
-    return directories;
+    return Check.present(directories, "not open");
   }
 
   /** Whether the directory held no data at the start: no entry of a leader, and no backup. */
@@ -274,7 +278,7 @@ public final class MemberStorage {
 
   /** The engine at the start; a snapshot from another member replaces it. */
   MvccEngine engine() {
-    return engine;
+    return Check.present(engine, "not open");
   }
 
   /**
@@ -328,12 +332,19 @@ public final class MemberStorage {
 
   /** The log. It belongs to the log thread once a Raft driver has taken it. */
   SegmentLog log() {
-    return log;
+    return Check.present(log, "not open");
   }
 
   /** Closes everything. Only before a Raft driver has taken the log. */
   void close() {
-    close(log, engine, directory);
+    CloseSequence closing = new CloseSequence();
+    if (log != null) {
+      closing.then("closing the log", () -> log().close(false));
+    }
+    if (engine != null) {
+      closing.then("closing the engine", engine::close);
+    }
+    closing.then("releasing the data directory", directory::close);
   }
 
   /** Unlocks the directory, after the drivers of log and engine have closed them. */

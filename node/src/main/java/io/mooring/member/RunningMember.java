@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.admission.Admission;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
@@ -207,7 +208,8 @@ public final class RunningMember implements AutoCloseable {
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // it has no thread yet
-    tasks = new BackgroundTasks(core, readers, catalogue, calls::failedCalls);
+    Admission.Shared admission = core.newAdmission(readers);
+    tasks = new BackgroundTasks(core, readers, admission, catalogue, calls::failedCalls);
     LeaseVerticle background = new LeaseVerticle(core.fatal(), tasks::build);
     parts.push(
         new Part("stopping the periodic tasks", loops.deploy(background, "the lease clock")));
@@ -217,23 +219,42 @@ public final class RunningMember implements AutoCloseable {
     parts.push(new Part("closing the catalogue", catalogue::close));
     dns = config.dns().listen() == null ? null : startDns(catalogue);
     ClientApi api =
-        new ClientApi(core, background, readers, calls, logins, catalogue, dns, auditLog);
+        new ClientApi(
+            core, background, readers, admission, calls, logins, catalogue, dns, auditLog);
     InternalListeners metrics =
         listenForMonitors(
             background.loop(), config, core.tls(), api.metricsHandler(background.loop()));
     closeLater("closing the metrics listeners", metrics::close);
 
-    boolean withoutQuorum = hasRegistryListeners() && MissingQuorum.await(core);
-    if (withoutQuorum) {
+    if (hasRegistryListeners() && MissingQuorum.await(core)) {
       LOG.warn("no leader yet: the registry's lists are served from this member's own state");
-      catalogue.start(core.apply()::addEventSink);
+      startCatalogue(catalogue);
+      listenForClients(api);
+      awaitReplay(logins);
+      joinCluster(background, api);
+    } else {
+      awaitReplay(logins);
+      startCatalogue(catalogue);
+      joinCluster(background, api);
       listenForClients(api);
     }
+    registry = api.registry().verticle();
+    parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
+  }
+
+  private void awaitReplay(Logins logins) {
     core.awaitServing();
     core.apply().sendTokensTo(logins.tokens()::issued); // not the old ones of the replay
-    if (config.catalogue().enabled() && !withoutQuorum) {
+  }
+
+  private void startCatalogue(Catalogue catalogue) {
+    if (config.catalogue().enabled()) {
       catalogue.start(core.apply()::addEventSink);
     }
+  }
+
+  /** Publishes this member, waits until it votes, and makes it ready to lead. */
+  private void joinCluster(LeaseVerticle background, ClientApi api) {
     publish();
     Newcomers.awaitVote(core);
     Futures.awaitWithoutLimit(
@@ -244,11 +265,6 @@ public final class RunningMember implements AutoCloseable {
         .leaderRequests()
         .open(core.raft(), background.leases(), api.clusterService(), api.joinService());
     core.network().leaderRequests().openInquiries(api::inquire);
-    if (!withoutQuorum) {
-      listenForClients(api);
-    }
-    registry = api.registry().verticle();
-    parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
   }
 
   private static InternalListeners listenForMonitors(
