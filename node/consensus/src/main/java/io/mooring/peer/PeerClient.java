@@ -20,7 +20,6 @@ import io.vertx.grpc.common.ServiceMethod;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLException;
 
 /** Connects to other members, with TLS for URLs that say so. Confined to one event loop. */
 final class PeerClient {
@@ -133,7 +132,7 @@ final class PeerClient {
 
   /** These failures do not pass when the member has started, so they are logged at once. */
   private void reportMisconfiguration(URI url, Throwable cause) {
-    if (cause instanceof SSLException) {
+    if (Tls.isFault(cause)) {
       warnings.warn("no TLS connection to " + url + ": " + Tls.reason(cause));
     } else if (cause instanceof NotUpgradedException) {
       warnings.warn(url + " is " + cause.getMessage());

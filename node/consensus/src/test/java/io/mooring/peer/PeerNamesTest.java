@@ -11,9 +11,14 @@ import io.mooring.simulated.ConfigBuilder;
 import io.mooring.testing.Link;
 import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -136,6 +141,29 @@ class PeerNamesTest {
     list(one, "https://" + name, cluster.member(2, certificates.verifying(name), null).url());
     await().until(() -> one.network.connectedForNs(2) >= 0);
     PeerCluster.await(ask(one, 20 * SECOND_NS));
+  }
+
+  /**
+   * A member closes its listeners when it has found its cluster, and opens them anew.
+   *
+   * @param alerts none; close_notify; user_canceled and close_notify
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "15030300020100", "1503030002015a15030300020100"})
+  void aHandshakeThatIsCutOffIsNoFaultOfTls(String alerts, @TempDir Path directory)
+      throws IOException {
+    Peer one = cluster.member(1, new PeerCertificates(directory).verifying("127.0.0.1"), null);
+    try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      listener.setSoTimeout(60_000);
+      list(one, "https://127.0.0.1", URI.create("https://127.0.0.1:" + listener.getLocalPort()));
+      for (int attempt = 0; attempt < 3; attempt++) {
+        try (Socket connection = listener.accept()) {
+          assertThat(connection.getInputStream().read(new byte[1 << 16])).isPositive();
+          connection.getOutputStream().write(HexFormat.of().parseHex(alerts));
+        }
+      }
+    }
+    assertThat(warnings.take()).noneMatch(line -> line.contains("no TLS connection"));
   }
 
   private void useShortConnectTimeout() {

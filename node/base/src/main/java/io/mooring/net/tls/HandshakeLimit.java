@@ -4,15 +4,12 @@ import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.concurrent.Future;
-import java.nio.channels.ClosedChannelException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,11 +103,7 @@ public final class HandshakeLimit {
 
   /** Connections that only end, such as the checks of a load balancer, are not worth a warning. */
   private void report(Channel connection, Throwable cause) {
-    boolean silent =
-        cause instanceof ClosedChannelException
-            || cause instanceof SslHandshakeTimeoutException
-            || !(cause instanceof SSLException);
-    if (silent) {
+    if (!Tls.isFault(cause)) {
       LOG.debug("no TLS connection from {}", connection.remoteAddress(), cause);
     } else {
       LOG.warn("no TLS connection from {}: {}", connection.remoteAddress(), Tls.reason(cause));

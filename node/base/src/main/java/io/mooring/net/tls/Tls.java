@@ -8,6 +8,8 @@ import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslClosedEngineException;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnection;
@@ -19,6 +21,7 @@ import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
@@ -241,6 +244,27 @@ public final class Tls implements AutoCloseable {
     return CERTIFICATE_ALERTS.stream().anyMatch(text::endsWith)
         ? "remote error: tls: bad certificate; the other side does not accept that of this member"
         : text;
+  }
+
+  /**
+   * Returns whether a connection has failed for a fault of TLS, such as a certificate. One that
+   * only ends or stalls during its handshake has not: the other side may be restarting.
+   */
+  public static boolean isFault(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof GeneralSecurityException) {
+        return true;
+      }
+      boolean ended =
+          cause instanceof SSLException
+              ? cause instanceof SslClosedEngineException
+                  || String.valueOf(cause.getMessage()).contains("close_notify")
+              : cause instanceof IOException;
+      if (ended || cause instanceof SslHandshakeTimeoutException) {
+        return false;
+      }
+    }
+    return failure instanceof SSLException;
   }
 
   /** When the certificate of the listeners expires; null if there is none. Any thread. */
