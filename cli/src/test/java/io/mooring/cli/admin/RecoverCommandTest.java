@@ -45,7 +45,13 @@ class RecoverCommandTest {
     assertThat(recover()).isEqualTo(shown);
 
     terminal.environment(
-        Map.of("MOORING_DATA_DIR", directory.toString(), "MOORING_STORAGE_ENGINE", "memory"));
+        Map.of(
+            "MOORING_DATA_DIR",
+            directory.toString(),
+            "MOORING_STORAGE_ENGINE",
+            "rocksdb",
+            "MOORING_ENGINE_OPTION",
+            "cache-bytes=64MiB"));
     assertThat(terminal.output("recover --confirm a")).contains("a is a cluster of one");
     assertThat(recover("--confirm=a")).containsPattern("other members +none");
     assertThat(directory.resolve("member/FORMER-PEERS")).content().contains("http://127.0.0.1:1");

@@ -105,7 +105,11 @@ public final class StoppedMember implements AutoCloseable {
       throw DataDirectory.refuse(root, "holds no member: there is nothing to recover");
     }
     checkUser(root);
-    ConfiguredEngine engine = Engines.find().configure(stored.engine(), config);
+    Engines engines = Engines.find();
+    ConfiguredEngine engine =
+        MemberFolder.engine(config).equals(stored.engine())
+            ? engines.configure(config)
+            : engines.configureFormer(stored.engine(), config);
     DataDirectory directory = DataDirectory.open(root, engine.format(stored.identity()));
     try {
       return new StoppedMember(config, engine, directory);
