@@ -83,7 +83,8 @@ spec:
             - {name: MOORING_LISTEN_PEER_URLS, value: "http://0.0.0.0:2380"}
             - name: MOORING_INITIAL_ADVERTISE_PEER_URLS
               value: http://$(POD_NAME).mooring-members:2380
-            - {name: MOORING_INITIAL_CLUSTER_STATE, value: auto}
+            # Pods never found a cluster by themselves: kubectl exec mooring-0 -- mooring init
+            - {name: MOORING_INITIAL_CLUSTER_STATE, value: join}
             # The founders. This list stays as it is when the cluster grows.
             - name: MOORING_INITIAL_CLUSTER
               value: >-

@@ -110,12 +110,17 @@ final class ControlPlane implements AutoCloseable {
 
   /** Runs kubectl, which must succeed. */
   void kubectl(String... arguments) {
-    List<String> all = new ArrayList<>(List.of(arguments));
-    all.add("--kubeconfig=" + directory.resolve("kubeconfig"));
-    all.add("--cache-dir=" + directory.resolve("cache"));
-    try (ServerProcess process = run(kubectl, all.toArray(String[]::new))) {
+    try (ServerProcess process = startKubectl(List.of(arguments))) {
       assertThat(process.awaitEnd(300)).as(process::output).isZero();
     }
+  }
+
+  /** Starts kubectl, for a command that waits for the kubelet. */
+  ServerProcess startKubectl(List<String> arguments) {
+    List<String> all = new ArrayList<>(arguments);
+    all.add("--kubeconfig=" + directory.resolve("kubeconfig"));
+    all.add("--cache-dir=" + directory.resolve("cache"));
+    return run(kubectl, all.toArray(String[]::new));
   }
 
   /** Returns the objects of a kind in the namespace, such as pods. */

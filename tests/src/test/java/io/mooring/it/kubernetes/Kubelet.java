@@ -1,10 +1,13 @@
 package io.mooring.it.kubernetes;
 
+import static java.util.Objects.requireNonNull;
+
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Tools;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -13,17 +16,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plays the kubelet: it binds each pod, runs it as a process on a loopback address of its own,
- * gives each claim a folder, and reports {@code /readyz}. It proves nothing about the image, real
- * volumes or the DNS of a cluster. It acts only in {@link #sync}.
+ * gives each claim and secret a folder, and reports {@code /readyz}. It proves nothing about the
+ * image, real volumes or the DNS of a cluster. It acts only in {@link #sync}.
  */
 final class Kubelet implements AutoCloseable {
 
@@ -40,6 +47,9 @@ final class Kubelet implements AutoCloseable {
 
   /** By the uid of their pod. */
   private final Map<String, ServerProcess> containers = new HashMap<>();
+
+  /** The uids of the pods that run the idle shell of a patch, for which no process stands. */
+  private final Set<String> idle = new HashSet<>();
 
   private final Set<String> ready = new TreeSet<>();
   private final StringBuilder endedOutputs = new StringBuilder();
@@ -63,17 +73,12 @@ final class Kubelet implements AutoCloseable {
 
   /** Brings processes and pods in line once, and returns the names of the ready pods. */
   Set<String> sync() throws InterruptedException {
-    Map<String, String> claims =
-        kubernetes.list("persistentvolumeclaims").stream()
-            .map(claim -> claim.getJsonObject("metadata"))
-            .collect(Collectors.toMap(it -> it.getString("name"), it -> it.getString("uid")));
     ready.clear();
     for (JsonObject pod : kubernetes.list("pods")) {
       JsonObject metadata = pod.getJsonObject("metadata");
       String name = metadata.getString("name");
       String uid = metadata.getString("uid");
       ServerProcess container = containers.get(uid);
-      String claim = claims.get("data-" + name);
       if (metadata.containsKey("deletionTimestamp")) {
         terminate(name, uid);
       } else if (!pod.getJsonObject("spec").containsKey("nodeName")) {
@@ -83,13 +88,37 @@ final class Kubelet implements AutoCloseable {
         kubernetes.send("POST", "pods/" + name + "/binding", binding);
       } else if (container != null && container.isAlive()) {
         report(pod, name, page(name, "/readyz").startsWith("200"));
-      } else if (claim != null) {
+      } else if (!idle.contains(uid) && claim("data-" + name) != null) {
         report(pod, name, false);
         end(uid);
-        containers.put(uid, run(pod, name, directory.resolve(claim)));
+        if (containerOf(pod).containsKey("command")) {
+          idle.add(uid);
+        } else {
+          containers.put(uid, run(pod, List.of()));
+        }
       }
     }
     return Set.copyOf(ready);
+  }
+
+  /** Stands in for {@code kubectl exec}; null while no container runs in such a pod. */
+  @Nullable ServerProcess exec(String name, List<String> arguments) {
+    for (JsonObject pod : kubernetes.list("pods")) {
+      JsonObject metadata = pod.getJsonObject("metadata");
+      String uid = metadata.getString("uid");
+      if (metadata.getString("name").equals(name)
+          && !metadata.containsKey("deletionTimestamp")
+          && (idle.contains(uid) || containers.containsKey(uid))) {
+        return run(pod, arguments);
+      }
+    }
+    return null;
+  }
+
+  /** Returns the folder of a claim; null if there is no such claim. */
+  @Nullable Path claim(String name) {
+    JsonObject claim = find("persistentvolumeclaims", name);
+    return claim == null ? null : folder(claim);
   }
 
   /** Returns status and text of a page of a pod's metrics port; empty without an answer. */
@@ -110,25 +139,86 @@ final class Kubelet implements AutoCloseable {
         + containers.values().stream().map(ServerProcess::output).collect(Collectors.joining());
   }
 
-  private ServerProcess run(JsonObject pod, String name, Path volume) {
+  /** Runs the program with the variables and volumes of a pod, and those of the image. */
+  private ServerProcess run(JsonObject pod, List<String> arguments) {
+    String name = pod.getJsonObject("metadata").getString("name");
+    Map<String, Path> mounts = mounts(pod);
+    UnaryOperator<String> localized =
+        text -> {
+          for (Map.Entry<String, Path> mount : mounts.entrySet()) {
+            if (text.startsWith(mount.getKey() + "/")) {
+              return mount.getValue() + text.substring(mount.getKey().length());
+            }
+          }
+          return text.replace("$(POD_NAME)", name).replace("0.0.0.0", address(name));
+        };
     Map<String, String> environment = new HashMap<>();
-    JsonObject container = pod.getJsonObject("spec").getJsonArray("containers").getJsonObject(0);
-    for (Object each : container.getJsonArray("env")) {
-      JsonObject variable = (JsonObject) each;
+    environment.put("ETCD_CONFIG_FILE", imageSettings.toString());
+    environment.put("MOORING_DATA_DIR", localized.apply("/var/lib/mooring/data"));
+    environment.put("MOORING_HEARTBEAT_INTERVAL", "50");
+    environment.put("MOORING_ELECTION_TIMEOUT", "500");
+    for (JsonObject variable : objects(containerOf(pod), "env")) {
       if (variable.getString("name").startsWith("MOORING_")) {
-        String value = variable.getString("value").replace("$(POD_NAME)", name);
-        environment.put(variable.getString("name"), value.replace("0.0.0.0", address(name)));
+        environment.put(variable.getString("name"), localized.apply(variable.getString("value")));
       }
     }
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.add(1, "-Djdk.net.hosts.file=" + directory.resolve("hosts"));
-    command.addAll(
-        List.of(
-            "--config-file=" + imageSettings,
-            "--data-dir=" + volume.resolve("data"),
-            "--heartbeat-interval=50",
-            "--election-timeout=500"));
+    arguments.stream().map(localized).forEach(command::add);
     return ServerProcess.run(command, environment, 0);
+  }
+
+  /** Returns the folders of a pod's claims and secrets, by the paths at which it mounts them. */
+  private Map<String, Path> mounts(JsonObject pod) {
+    Map<String, Path> volumes = new HashMap<>();
+    for (JsonObject volume : objects(pod.getJsonObject("spec"), "volumes")) {
+      if (volume.containsKey("persistentVolumeClaim")) {
+        String claim = volume.getJsonObject("persistentVolumeClaim").getString("claimName");
+        volumes.put(volume.getString("name"), requireNonNull(claim(claim), claim));
+      } else if (volume.containsKey("secret")) {
+        String secret = volume.getJsonObject("secret").getString("secretName");
+        volumes.put(
+            volume.getString("name"), folder(requireNonNull(find("secrets", secret), secret)));
+      }
+    }
+    return objects(containerOf(pod), "volumeMounts").stream()
+        .filter(mount -> volumes.containsKey(mount.getString("name")))
+        .collect(
+            Collectors.toMap(
+                mount -> mount.getString("mountPath"),
+                mount -> volumes.get(mount.getString("name"))));
+  }
+
+  /** Returns the folder of a claim or a secret, which is made at its first use. */
+  private Path folder(JsonObject object) {
+    Path folder = directory.resolve(object.getJsonObject("metadata").getString("uid"));
+    try {
+      if (!Files.exists(folder)) {
+        Files.createDirectory(folder);
+        for (Map.Entry<String, Object> file : object.getJsonObject("data", new JsonObject())) {
+          byte[] content = Base64.getDecoder().decode((String) file.getValue());
+          Files.write(folder.resolve(file.getKey()), content);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return folder;
+  }
+
+  private @Nullable JsonObject find(String kind, String name) {
+    return kubernetes.list(kind).stream()
+        .filter(object -> object.getJsonObject("metadata").getString("name").equals(name))
+        .findAny()
+        .orElse(null);
+  }
+
+  private static JsonObject containerOf(JsonObject pod) {
+    return objects(pod.getJsonObject("spec"), "containers").get(0);
+  }
+
+  private static List<JsonObject> objects(JsonObject parent, String array) {
+    return parent.getJsonArray(array).stream().map(JsonObject.class::cast).toList();
   }
 
   private void report(JsonObject pod, String name, boolean isReady) {

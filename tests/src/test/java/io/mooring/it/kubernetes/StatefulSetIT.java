@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.Sources;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -14,7 +15,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
@@ -36,11 +39,13 @@ class StatefulSetIT {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+  private Path directory;
   private ControlPlane kubernetes;
   private Kubelet kubelet;
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
+    this.directory = directory;
     kubernetes = new ControlPlane(directory.resolve("control"));
     Path imageSettings = CONF.resolve("packages/image/mooring.yml");
     kubelet = new Kubelet(kubernetes, directory.resolve("node"), imageSettings);
@@ -57,8 +62,12 @@ class StatefulSetIT {
 
   @Test
   void theClusterIsFoundedGrownRepairedAndShrunk() throws Exception {
-    kubernetes.kubectl("apply", "--dry-run=server", "-k", CONF + "/kubernetes/tls");
     kubernetes.kubectl("apply", "-k", CONF + "/kubernetes/base");
+    until(
+        () ->
+            kubelet.sync().isEmpty()
+                && kubelet.page("mooring-0", "/readyz").contains("mooring init"));
+    run("kubectl exec mooring-0 -- mooring init");
     until(() -> kubelet.sync().size() == 3);
     call("mooring-0", "kv/put", KEY);
 
@@ -80,6 +89,98 @@ class StatefulSetIT {
     until(() -> kubelet.sync().size() == 4 && kubernetes.list("pods").size() == 4);
     assertThat(kubernetes.list("persistentvolumeclaims")).as("no data is deleted").hasSize(5);
     assertThat(voterIds("mooring-1")).hasSize(4);
+  }
+
+  @Test
+  void aClusterWithTlsAndUsersIsRecovered() {
+    foundWithTlsAndUsers();
+    run("kubectl delete pvc/data-mooring-0 pvc/data-mooring-1 pod/mooring-0 pod/mooring-1");
+    until(
+        () ->
+            kubelet.sync().isEmpty()
+                && kubelet.page("mooring-0", "/readyz").contains("waiting for a leader"));
+    follow("When most volumes are lost");
+    assertOneClusterWithUsersServes("apples");
+  }
+
+  @Test
+  void aClusterWithTlsAndUsersIsRestored() {
+    foundWithTlsAndUsers();
+    run("kubectl apply -k conf/kubernetes/backup");
+    Path backups = Objects.requireNonNull(kubelet.claim("mooring-backups"));
+    run(as("root", "mooring-2", "snapshot save " + backups.resolve("BACKUP.db")));
+    run(as("root", "mooring-2", "put offer pears"));
+
+    follow("Restore");
+    assertOneClusterWithUsersServes("apples");
+  }
+
+  private void foundWithTlsAndUsers() {
+    String certs = "--dir=" + directory.resolve("certs");
+    assertThat(exitCode("cert", "member", "mooring=mooring,*.mooring-members", certs)).isZero();
+    assertThat(exitCode("cert", "client", "root", certs)).isZero();
+    assertThat(exitCode("cert", "client", "stranger", certs)).isZero();
+    run("kubectl create secret generic mooring-tls --from-file=" + directory + "/certs/mooring");
+    run("kubectl apply -k conf/kubernetes/tls");
+    run("kubectl exec mooring-0 -- mooring init --command-timeout 3m");
+    until(() -> kubelet.sync().size() == 3);
+    run(as("root", "mooring-2", "user add root --no-password"));
+    run(as("root", "mooring-2", "auth enable"));
+    run(as("root", "mooring-2", "put offer apples"));
+  }
+
+  private void assertOneClusterWithUsersServes(String offer) {
+    until(() -> kubelet.sync().size() == 3);
+    assertThat(run(as("root", "mooring-1", "get offer"))).contains(offer);
+    assertThat(run(as("root", "mooring-1", "member list")))
+        .contains("https://mooring-0", "https://mooring-1", "https://mooring-2");
+    try (ServerProcess refused = finish(as("stranger", "mooring-1", "get offer"))) {
+      assertThat(refused.output()).contains("permission denied");
+    }
+  }
+
+  /** Returns the line that runs a command against a pod, with the certificate of a user. */
+  private String as(String user, String pod, String command) {
+    return "kubectl exec %1$s -- mooring %2$s --endpoints=https://%1$s.mooring-members:2379"
+            .formatted(pod, command)
+        + (command.startsWith("snapshot") ? "" : " --command-timeout=60s")
+        + " --certs-dir="
+        + directory.resolve("certs/clients").resolve(user);
+  }
+
+  /** Runs the commands of a section of the page, as they stand there. */
+  private void follow(String heading) {
+    String page = Sources.read(Sources.root().resolve("docs/kubernetes.md"));
+    String section = page.split("(?m)^## " + heading + "\n", -1)[1].split("(?m)^## ", -1)[0];
+    List<String> commands = section.lines().filter(line -> line.startsWith("    ")).toList();
+    assertThat(commands).isNotEmpty();
+    commands.forEach(command -> run(command.strip()));
+  }
+
+  /** Runs a line of kubectl, which must succeed, and returns its output. */
+  private String run(String line) {
+    try (ServerProcess command = finish(line)) {
+      assertThat(command.awaitEnd()).as("%s%n%s", line, command.output()).isZero();
+      return command.output();
+    }
+  }
+
+  /** Runs a line of kubectl to its end, while the kubelet works. */
+  private ServerProcess finish(String line) {
+    List<String> words = List.of(line.replace(" conf/", " " + CONF + "/").split(" "));
+    AtomicReference<ServerProcess> command = new AtomicReference<>();
+    until(
+        () -> {
+          kubelet.sync();
+          if (command.get() == null) {
+            command.set(
+                words.get(1).equals("exec")
+                    ? kubelet.exec(words.get(2), words.subList(5, words.size()))
+                    : kubernetes.startKubectl(words.subList(1, words.size())));
+          }
+          return command.get() != null && !command.get().isAlive();
+        });
+    return command.get();
   }
 
   private static int exitCode(String... arguments) {

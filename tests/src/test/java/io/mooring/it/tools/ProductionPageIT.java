@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,8 +50,10 @@ class ProductionPageIT {
   private static final Path UNITS = Sources.root().resolve("conf/packages/deb");
   private static final Pattern BLOCK = Pattern.compile("(?s)```\\w*\n(?:# ([^\n]+)\n)?(.*?)```");
   private static final Pattern HOST =
-      Pattern.compile("(10\\.0\\.0\\.([123])|0\\.0\\.0\\.0|127\\.0\\.0\\.1)(?::(2379|238[01]))?");
-  private static final Pattern SCP = Pattern.compile("scp -r (\\S+) 10\\.0\\.0\\.([123]):(\\S+)");
+      Pattern.compile("(10\\.0\\.0\\.([1-4])|0\\.0\\.0\\.0|127\\.0\\.0\\.1)(?::(2379|238[01]))?");
+  private static final Pattern SCP = Pattern.compile("scp -r (\\S+) 10\\.0\\.0\\.([1-4]):(\\S+)");
+  private static final Pattern POSITION = Pattern.compile("term (\\d+), index (\\d+)");
+  private static final String RECOVER = "Recover from the loss of a majority";
   private static final String OFFER = "/config/shop/shop/offer";
 
   @TempDir Path directory;
@@ -60,7 +64,23 @@ class ProductionPageIT {
   /** The lines whose effect lasts in the shell of the workstation. */
   private final StringBuilder session = new StringBuilder();
 
+  /** The files of machines, by path, as the page has them. */
+  private final Map<String, String> files = new HashMap<>();
+
   private Path workstation;
+
+  /** The machines that a loss of the majority has left. */
+  private List<Machine> survivors = List.of();
+
+  @BeforeEach
+  void prepare() throws IOException {
+    workstation = Files.createDirectory(directory.resolve("workstation"));
+    for (String name : List.of("a", "b", "c")) {
+      machines.add(new Machine(name, machines.size() + 1));
+    }
+    String page = Sources.read(Sources.root().resolve("docs/production.md"));
+    sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
+  }
 
   @AfterEach
   void stop() {
@@ -68,16 +88,12 @@ class ProductionPageIT {
   }
 
   @Test
-  void thePageLeadsFromEmptyMachinesToARestoredCluster() throws Exception {
+  void thePageLeadsFromEmptyMachinesToAClusterInOperation() throws Exception {
     Path promtool = Tools.need("promtool", "prometheus");
-    workstation = Files.createDirectory(directory.resolve("workstation"));
-    for (String name : List.of("a", "b", "c")) {
-      machines.add(new Machine(name, machines.size() + 1));
-    }
-    String page = Sources.read(Sources.root().resolve("docs/production.md"));
-    sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
-
     assertThat(follow("Install").lines().filter(line -> line.contains("https://"))).hasSize(3);
+    for (Machine machine : machines) {
+      assertThat(machine.server.output()).doesNotContain("no TLS connection");
+    }
 
     follow("Users");
     assertThat(
@@ -94,7 +110,7 @@ class ProductionPageIT {
     }
 
     follow("Backups");
-    Path backup = machines.get(0).onlyBackup();
+    assertThat(machines.get(0).onlyBackup()).isNotEmptyFile();
 
     follow("Alerts");
     Files.copy(
@@ -123,15 +139,83 @@ class ProductionPageIT {
     // Only with the new member's vote is there a majority now.
     machines.get(0).stop();
     atWorkstation("mooring put " + OFFER + " plums --command-timeout 60s");
+    machines.get(0).start();
+    awaitReady();
+
+    String forgotten = password("root");
+    follow("A forgotten password of root");
+    assertThat(password("root")).isNotEqualTo(forgotten);
+    assertThat(atWorkstation("mooring get " + OFFER + " --command-timeout 60s")).contains("plums");
+
+    assertThat(sectionsLeft)
+        .as("sections with blocks, which the other test follows")
+        .filteredOn(text -> text.contains("```"))
+        .extracting(text -> text.substring(0, text.indexOf('\n')))
+        .containsExactly(RECOVER, "Restore");
+  }
+
+  @Test
+  void aClusterThatHasGrownIsRecoveredAndRestored() throws Exception {
+    follow("Install");
+    follow("Users");
+    atWorkstation("mooring put " + OFFER + " pears --command-timeout 60s");
+    atWorkstation("mooring snapshot save backup.db");
+    Path backup = workstation.resolve("backup.db");
+
+    Machine late = addMachine("d");
+    machines.get(2).stop();
+    atWorkstation("mooring put " + OFFER + " quinces --command-timeout 60s");
+    survivors = List.of(machines.get(2), late);
+    for (Machine machine : machines.subList(0, 2)) {
+      machine.kill();
+      shell(machine.root, "rm -r var/lib/mooring/member");
+    }
+    for (Machine machine : machines.subList(0, 2)) {
+      machine.start();
+      machine.server.awaitOutput("waiting for");
+    }
+    follow(RECOVER);
+    assertThat(newestSurvivor()).as("which is no founder").isSameAs(late);
+    awaitReady();
+    assertOneClusterServes("quinces");
 
     for (Machine machine : machines) {
       Files.copy(backup, machine.path("/var/backups/mooring/restore.db"));
     }
     follow("Restore");
     awaitReady();
-    assertThat(atWorkstation("mooring get " + OFFER)).contains("pears");
+    assertOneClusterServes("pears");
+  }
 
-    assertThat(sectionsLeft).as("sections with blocks").noneMatch(text -> text.contains("```"));
+  /** Repeats the installation for a machine that initial-cluster does not list. */
+  private Machine addMachine(String name) throws Exception {
+    awaitReady();
+    Machine added = new Machine(name, machines.size() + 1);
+    machines.add(added);
+    added.install();
+    atWorkstation("mooring cert member %s=10.0.0.%d".formatted(name, added.number));
+    atWorkstation("scp -r certs/%s 10.0.0.%d:etc/mooring/certs".formatted(name, added.number));
+    for (String file : files.keySet()) {
+      writeFile(added, file);
+    }
+    added.start();
+    added.awaitReady();
+    return added;
+  }
+
+  /** Chooses as the page says, by what {@code mooring recover} has shown. */
+  private Machine newestSurvivor() {
+    return survivors.stream()
+        .max(Comparator.comparingLong((Machine it) -> it.term).thenComparingLong(it -> it.index))
+        .orElseThrow();
+  }
+
+  /** The login shows that the cluster has its users, and the list that all members are in it. */
+  private void assertOneClusterServes(String offer) throws Exception {
+    assertThat(atWorkstation("mooring get " + OFFER + " --command-timeout 60s")).contains(offer);
+    assertThat(atWorkstation("mooring member list --command-timeout 60s").lines())
+        .filteredOn(line -> line.contains("https://"))
+        .hasSameSizeAs(machines);
   }
 
   /** Runs the blocks of a section, and returns the output of its last command. */
@@ -154,6 +238,22 @@ class ProductionPageIT {
         switch (where) {
           case "on your workstation" -> output = atWorkstation(command);
           case "on the replaced machine" -> machines.get(2).run(command);
+          case "on one machine" -> machines.get(0).run(command);
+          case "on each survivor" -> {
+            for (Machine machine : survivors) {
+              machine.run(command);
+            }
+          }
+          case "on the chosen survivor" ->
+              newestSurvivor()
+                  .run(command.replace("--confirm c", "--confirm " + newestSurvivor().name));
+          case "on each other machine" -> {
+            for (Machine machine : machines) {
+              if (machine != newestSurvivor()) {
+                machine.run(command);
+              }
+            }
+          }
           case "on each machine" -> {
             for (Machine machine : machines) {
               machine.run(command);
@@ -171,15 +271,22 @@ class ProductionPageIT {
       Files.writeString(workstation.resolve(name), machines.get(0).withHosts(text));
       return;
     }
+    files.put(name, text);
     for (Machine machine : machines) {
-      String own =
-          text.replace("name: a\n", "name: " + machine.name + "\n")
-              .replace("-urls: https://10.0.0.1:", "-urls: https://10.0.0." + machine.number + ":");
-      if (own.contains("<the text of backup.password>")) {
-        own = own.replace("<the text of backup.password>", password("backup"));
-      }
-      Files.writeString(machine.path(name), machine.localized(own));
+      writeFile(machine, name);
     }
+  }
+
+  private void writeFile(Machine machine, String name) throws IOException {
+    String own =
+        files
+            .get(name)
+            .replace("name: a\n", "name: " + machine.name + "\n")
+            .replace("-urls: https://10.0.0.1:", "-urls: https://10.0.0." + machine.number + ":");
+    if (own.contains("<the text of backup.password>")) {
+      own = own.replace("<the text of backup.password>", password("backup"));
+    }
+    Files.writeString(machine.path(name), machine.localized(own));
   }
 
   private String atWorkstation(String command) throws Exception {
@@ -189,7 +296,7 @@ class ProductionPageIT {
       return shell(workstation, "cp -r " + copy.group(1) + " " + home.resolve(copy.group(3)));
     }
     String line = machines.get(0).withHosts(command) + "\n";
-    if (line.startsWith("export ") || line.startsWith("umask ")) {
+    if (line.matches("(?s)(export|unset|umask) .*")) {
       session.append(line);
       return "";
     }
@@ -255,6 +362,10 @@ class ProductionPageIT {
     private final Map<String, Integer> ports = new HashMap<>();
     private @Nullable ServerProcess server;
 
+    // The end of the log, as mooring recover has shown it.
+    private long term;
+    private long index;
+
     Machine(String name, int number) throws IOException {
       this.name = name;
       this.number = number;
@@ -294,6 +405,15 @@ class ProductionPageIT {
         start();
       } else if (command.equals("systemctl stop mooring")) {
         stop();
+      } else if (command.equals("systemctl restart mooring")) {
+        stop();
+        start();
+        awaitReady();
+      } else if (command.matches("mooring recover --config-file \\S+")) {
+        MatchResult position =
+            POSITION.matcher(shell(root, localized(command))).results().findFirst().orElseThrow();
+        term = Long.parseLong(position.group(1));
+        index = Long.parseLong(position.group(2));
       } else if (command.equals("systemctl start mooring-backup")) {
         String unit = "mooring-backup.service";
         String environment = setting(unit, "EnvironmentFile").substring(1);
