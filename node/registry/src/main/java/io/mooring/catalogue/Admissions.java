@@ -20,7 +20,7 @@ public final class Admissions {
 
   private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
 
-  /** Memory that is promised to a registration. */
+  /** Memory that is granted to a registration. */
   public record Grant(Namespace namespace, long bytes) {}
 
   private final Supplier<CatalogueView> catalogue;
