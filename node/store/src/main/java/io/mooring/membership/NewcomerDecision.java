@@ -215,7 +215,8 @@ public final class NewcomerDecision {
       } else {
         missing.add(
             name
-                + " (another name, initial-cluster or initial-cluster-token, or another initial-cluster-state)");
+                + " (another name, initial-cluster or initial-cluster-token,"
+                + " or another initial-cluster-state)");
       }
     }
     if (!missing.isEmpty()) {

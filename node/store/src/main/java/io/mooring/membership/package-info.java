@@ -5,8 +5,8 @@
  * <pre>
  *   a newcomer                                        the leader
  *   ClusterSearch, by NewcomerDecision   -- join -->  JoinService, by LeaderDecision
- *   runs as a learner                                   finds it at its URL, removes its
- *                                                       predecessor, adds it
+ *   answers at its peer URL             <-- probe --    finds it there, if it replaces a member
+ *   runs as a learner                                   removes its predecessor, adds it
  *   Promotion, once it keeps up       -- promote -->    makes it a voter
  *
  *   ClusterSearch              <-- "it still exists" --  ClusterAnnouncer, of every member
