@@ -3,6 +3,7 @@ package io.mooring.storage.rocksdb;
 import static io.mooring.api.storage.tck.TckStore.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -165,6 +167,28 @@ class FileCompactorTest {
         .hasMessageContaining("1 MiB are free");
     assertThat(tables()).isEqualTo(before);
     put("/after/", 1, 1);
+  }
+
+  @Test
+  void closingCancelsACompactionWithoutAFault() {
+    for (int i = 0; i < 5; i++) {
+      put("/" + i + "/", KEYS, 4 * VALUE_BYTES);
+    }
+    List<String> before = tables();
+    store.compactWhenQuiet(usage);
+    CompletableFuture<Void> defragmenting = CompletableFuture.runAsync(store::defragment);
+    while (tables().equals(before) && !defragmenting.isDone()) {
+      Thread.onSpinWait();
+    }
+    close();
+    Throwable thrown = catchThrowable(defragmenting::join);
+    if (thrown != null) {
+      assertThat(thrown).cause().hasMessageEndingWith("is closed");
+    }
+    open();
+    try (Snapshot snapshot = engine.snapshot()) {
+      assertThat(snapshot.count(bytes("/"), null, engine.state().revision())).isEqualTo(5 * KEYS);
+    }
   }
 
   private void putDeleteAndCompact(int keys, int valueBytes) {
