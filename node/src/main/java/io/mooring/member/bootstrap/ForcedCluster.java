@@ -116,7 +116,9 @@ public final class ForcedCluster {
   private static PreviousStart trace(SegmentLog log, long memberId) {
     boolean reachesStart = log.previous().index() == 0;
     try (LogReader reader = log.reader(log.previous().index() + 1)) {
-      for (List<Entry> piece; !(piece = reader.next(PIECE_BYTES)).isEmpty(); ) {
+      for (List<Entry> piece = reader.next(PIECE_BYTES);
+          !piece.isEmpty();
+          piece = reader.next(PIECE_BYTES)) {
         for (Entry entry : piece) {
           byte[] data = CommandEntry.command(entry);
           Command command = data == null ? Command.getDefaultInstance() : CommandCodec.decode(data);

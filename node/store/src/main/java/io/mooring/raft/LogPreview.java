@@ -32,8 +32,11 @@ public record LogPreview(long revision, MemberTable members) {
     MvccEngine overlay = new RangeTombstoneEngine(engine);
     Machine machine = Machine.restore(engine).preview(overlay);
     try (LogReader reader = log.reader(machine.appliedIndex() + 1)) {
-      List<Entry> piece;
-      while (machine.appliedIndex() < lastIndex && !(piece = reader.next(PIECE_BYTES)).isEmpty()) {
+      while (machine.appliedIndex() < lastIndex) {
+        List<Entry> piece = reader.next(PIECE_BYTES);
+        if (piece.isEmpty()) {
+          break;
+        }
         WriteBatch batch = overlay.begin();
         try {
           piece.stream()
