@@ -48,6 +48,12 @@ final class ImportRules {
       bench.target
       bench.client
 
+      # dialect-consul
+      dialect.consul
+      dialect.consul.catalog   dialect.consul.session
+      dialect.consul.agent   dialect.consul.kv
+      dialect.consul.http
+
       # node
       .   member.control
       member

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.base.Limits;
 import io.mooring.config.Flag;
 import io.mooring.config.FlagCatalogue;
+import io.mooring.dialect.consul.http.ConsulLimits;
 import io.mooring.testing.Sources;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
@@ -57,8 +58,15 @@ class LimitsTest {
   /** Returns the value of each limit in the words of the page, by its key. */
   private static Map<String, String> limits() throws IllegalAccessException {
     Map<String, String> limits = new TreeMap<>();
-    for (Field field : Limits.class.getFields()) {
-      String name = field.getName();
+    addLimits(limits, "", Limits.class);
+    addLimits(limits, "CONSUL_", ConsulLimits.class);
+    return limits;
+  }
+
+  private static void addLimits(Map<String, String> limits, String prefix, Class<?> constants)
+      throws IllegalAccessException {
+    for (Field field : constants.getFields()) {
+      String name = prefix + field.getName();
       long number = ((Number) field.get(null)).longValue();
       boolean part = name.endsWith(HEAP_PART);
       limits.merge(
@@ -66,7 +74,6 @@ class LimitsTest {
           part ? "1/" + number + " of the heap" : shown(name, number),
           (size, share) -> size + ", " + share);
     }
-    return limits;
   }
 
   private static String shown(String name, long number) {

@@ -4,6 +4,32 @@ import io.mooring.catalogue.Draft;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.consul.agent.AgentIndex;
+import io.mooring.dialect.consul.agent.AgentReads;
+import io.mooring.dialect.consul.agent.AgentTable;
+import io.mooring.dialect.consul.agent.AgentWrites;
+import io.mooring.dialect.consul.agent.CallerNodes;
+import io.mooring.dialect.consul.agent.ClusterRoutes;
+import io.mooring.dialect.consul.agent.ConsulDetails;
+import io.mooring.dialect.consul.agent.NodeWrites;
+import io.mooring.dialect.consul.agent.RecentNotes;
+import io.mooring.dialect.consul.catalog.CatalogRoutes;
+import io.mooring.dialect.consul.catalog.CatalogWrites;
+import io.mooring.dialect.consul.catalog.IdleNodes;
+import io.mooring.dialect.consul.catalog.NodeFollower;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulSettings;
+import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.http.JsonParts;
+import io.mooring.dialect.consul.kv.DirectWrites;
+import io.mooring.dialect.consul.kv.KvRoutes;
+import io.mooring.dialect.consul.kv.KvWriter;
+import io.mooring.dialect.consul.kv.TxnRoute;
+import io.mooring.dialect.consul.session.OrphanCollector;
+import io.mooring.dialect.consul.session.SessionChecks;
+import io.mooring.dialect.consul.session.SessionRoutes;
+import io.mooring.dialect.consul.session.SessionSweeper;
+import io.mooring.dialect.consul.session.Sessions;
 import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +51,7 @@ public final class ConsulDialect implements Dialect {
 
   @Override
   public String name() {
-    return ConsulFlags.NAME;
+    return ConsulSettings.DIALECT;
   }
 
   @Override
@@ -56,8 +82,8 @@ public final class ConsulDialect implements Dialect {
     KvWriter kv = new KvWriter(registry.store().transactions());
     Sessions sessions = new Sessions(registry, kv);
 
-    ConsulApi api =
-        new ConsulApi(registry, shared.settings(), new CallerNodes(loop, agents, shared.budget()));
+    CallerNodes callerNodes = new CallerNodes(loop, agents, shared.budget());
+    ConsulApi api = new ConsulApi(registry, shared.settings(), callerNodes::nameOf);
     new ClusterRoutes(registry).addTo(api);
     new CatalogRoutes(registry, loop, indexed, shared.caches(), shared.json()).addTo(api);
     new AgentReads(registry, loop, agents, shared.json(), notes).addTo(api);

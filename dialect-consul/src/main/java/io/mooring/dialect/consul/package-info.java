@@ -2,19 +2,16 @@
  * Consul's HTTP API. No member is an agent: all state is replicated, and all members answer alike.
  *
  * <pre>
- *   routes                   forms                               state
- *   AgentWrites, AgentReads  ServiceDefinition, CheckDefinition  the catalogue: ConsulDetails
- *   CatalogWrites            CatalogRegistration                 the catalogue: NodeRecord
- *   CatalogRoutes            ServiceEntry, NodeEntry, Filter     the catalogue
- *   KvRoutes                 KvMeta                              OwnKeys: KvReader, KvWriter
- *   TxnRoute                 TxnOperation                        OwnKeys: KvTransaction
- *   SessionRoutes            Session                             OwnKeys: Sessions
+ *   package   has                                         uses
+ *   session   sessions, and the release of their locks    kv, agent, http
+ *   catalog   the catalog and health of all nodes         agent, http
+ *   kv        values, locks and transactions              http
+ *   agent     a node with its services and checks         http
+ *   http      what all routes share
  * </pre>
  *
- * Reads with an index pass {@code IndexedReads}, which lets them wait in {@code BlockingQueries}.
- * One member of the cluster runs {@code SessionSweeper}, {@code SessionChecks}, {@code
- * DirectWrites}, {@code OrphanCollector}, {@code NodeFollower} and {@code IdleNodes}. Each client
- * loop has its own objects, and nothing here blocks.
+ * {@code ConsulDialect} puts them together. Each client loop has its own objects, and nothing here
+ * blocks.
  *
  * <p>Internal: applications only put the module on the class path.
  */

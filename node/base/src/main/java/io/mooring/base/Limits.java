@@ -2,8 +2,9 @@ package io.mooring.base;
 
 /**
  * The limits that a client or an operator can reach, each with its reason and its effect. Those of
- * a single route or field stand beside it. Each constant ends with its unit. {@code HEAP_PART} is a
- * divisor of the heap; where a limit has both a size and a part, the smaller one holds.
+ * a single route, field or dialect stand beside it. Each constant ends with its unit. {@code
+ * HEAP_PART} is a divisor of the heap; where a limit has both a size and a part, the smaller one
+ * holds.
  *
  * <p>docs/limits.md shows the same table to operators, with flags and metrics. A test compares the
  * two.
@@ -245,36 +246,6 @@ public final class Limits {
 
   /** Requests in the protocol of another registry that wait for a change, on one member. */
   public static final int DIALECT_WAITING = 20_000;
-
-  /** A value of Consul's KV. */
-  public static final int CONSUL_VALUE_BYTES = 512 << 10;
-
-  /** The body of Consul's transaction, and the values that it reads. */
-  public static final int CONSUL_TXN_BYTES = 1 << 20;
-
-  /** Operations in Consul's transaction. */
-  public static final int CONSUL_TXN_OPERATIONS = 64;
-
-  /** A body with a service or a check of Consul. */
-  public static final int CONSUL_DEFINITION_BYTES = 128 << 10;
-
-  /** The name of Consul's service, and its id together with the name of its node. */
-  public static final int CONSUL_NAME_CHARS = 255;
-
-  /** A filter of Consul's reads. */
-  public static final int CONSUL_FILTER_CHARS = 4_096;
-
-  /** The body that creates a session of Consul. */
-  public static final int CONSUL_SESSION_BYTES = 4 << 10;
-
-  /** Consul's sessions in one namespace. A further one is refused. */
-  public static final int CONSUL_NAMESPACE_SESSIONS = 10_000;
-
-  /** Consul's sessions in all namespaces. A further one is refused. */
-  public static final int CONSUL_SESSIONS = 50_000;
-
-  /** Time without a leader after which a member ends Consul's blocking queries, unless stale. */
-  public static final int CONSUL_LEADERLESS_SECONDS = 3;
 
   /**
    * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.

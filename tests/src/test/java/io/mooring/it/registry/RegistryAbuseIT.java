@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.api.testing.Covers;
-import io.mooring.base.Limits;
+import io.mooring.dialect.consul.http.ConsulLimits;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.Tools;
@@ -73,14 +73,14 @@ class RegistryAbuseIT {
       List.of(
           new Upload(Door.EUREKA, "POST /eureka/peerreplication/batch", 4 * MIB),
           new Upload(Door.EUREKA, "POST /eureka/apps/PAY", 128 * KIB),
-          new Upload(Door.CONSUL, "PUT /v1/agent/service/register", Limits.CONSUL_DEFINITION_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/agent/check/register", Limits.CONSUL_DEFINITION_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/agent/check/update/any", Limits.CONSUL_DEFINITION_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/catalog/register", Limits.CONSUL_DEFINITION_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/catalog/deregister", Limits.CONSUL_DEFINITION_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/session/create", Limits.CONSUL_SESSION_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/txn", Limits.CONSUL_TXN_BYTES),
-          new Upload(Door.CONSUL, "PUT /v1/kv/upload", Limits.CONSUL_VALUE_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/agent/service/register", ConsulLimits.DEFINITION_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/agent/check/register", ConsulLimits.DEFINITION_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/agent/check/update/any", ConsulLimits.DEFINITION_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/catalog/register", ConsulLimits.DEFINITION_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/catalog/deregister", ConsulLimits.DEFINITION_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/session/create", ConsulLimits.SESSION_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/txn", ConsulLimits.TXN_BYTES),
+          new Upload(Door.CONSUL, "PUT /v1/kv/upload", ConsulLimits.VALUE_BYTES),
           new Upload(Door.CLIENT, "POST /catalogue/v1/register", 8 * KIB),
           new Upload(Door.CLIENT, "POST /catalogue/v1/renew", 8 * KIB),
           new Upload(Door.CLIENT, "POST /catalogue/v1/deregister", 8 * KIB),

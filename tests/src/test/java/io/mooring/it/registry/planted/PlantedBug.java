@@ -9,7 +9,7 @@ enum PlantedBug {
   G1_WEIGHTS_OF_TWO_SCALES(
       "it.registry.model.RegistryModelIT#everyDoorDoesWhatItSaysToEveryKindOfInstance",
       "G1: CONSUL",
-      "dialect.consul.ListedInstance",
+      "dialect.consul.catalog.ListedInstance",
       "if (!all.stream().allMatch(one -> one.hasScaleOf(all.get(0)))) {",
       "if (all.isEmpty()) {"),
 
@@ -49,7 +49,7 @@ enum PlantedBug {
   G6_QUERY_OUTLASTS_THE_LEADER(
       "it.registry.model.RegistryModelIT#aHolderWhoseMemberIsCutOffIsToldBeforeAnotherHasTheLock",
       "G6: the holder",
-      "dialect.consul.BlockingQueries",
+      "dialect.consul.http.BlockingQueries",
       "return member.leaderlessNs() >= LEADERLESS_NS;",
       "return false;"),
 

@@ -1,0 +1,163 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the instances that a request names by an id. An instance that the caller may neither read
+ * nor write gets the same answer as one that does not exist. Confined to its loop.
+ */
+public final class AgentIndex {
+
+  private final RegistryAccess registry;
+  private final DialectLoop loop;
+  private final AgentTable table;
+
+  public AgentIndex(RegistryAccess registry, DialectLoop loop, AgentTable table) {
+    this.registry = registry;
+    this.loop = loop;
+    this.table = table;
+  }
+
+  /** Returns the table, which has all that the last {@link #read} has. */
+  public AgentTable table() {
+    return table;
+  }
+
+  /** Reads the catalogue, and lets the table catch up with it. */
+  public Future<Reading> read(Requester requester, Consistency consistency) {
+    return registry.read(requester, consistency).compose(this::catchUp);
+  }
+
+  private Future<Reading> catchUp(Reading reading) {
+    CompletableFuture<?> building = table.catchUp(reading.view(), loop);
+    if (building == null) {
+      return Future.succeededFuture(reading);
+    }
+    Promise<Void> built = Promise.promise();
+    var unused =
+        building.whenComplete(
+            (done, cause) -> loop.execute(() -> built.complete(null, unwrapped(cause))));
+    return built.future().compose(done -> catchUp(registry.refresh(reading)));
+  }
+
+  private static @Nullable Throwable unwrapped(@Nullable Throwable cause) {
+    return cause instanceof CompletionException wrapper ? wrapper.getCause() : cause;
+  }
+
+  /**
+   * Finds the instances with an id at the caller's node, at least one, or else fails with 404.
+   *
+   * <p>It asks the leader only after a miss. This member may lag after a registration at another,
+   * and Spring's client never recovers from a wrong 404.
+   */
+  Future<List<InstanceName>> find(Call call, LocalId id) {
+    Agent agent = Agent.of(call);
+    return read(call.requester(), Consistency.LOCAL)
+        .compose(reading -> accessible(call, reading, holders(reading, agent, id)))
+        .compose(
+            names -> names.isEmpty() ? findAfterMiss(call, id) : Future.succeededFuture(names));
+  }
+
+  /** Returns the instances with an id, and the record of their node if that has the check. */
+  public List<InstanceName> holders(Reading reading, Agent agent, LocalId id) {
+    List<InstanceName> instances = table.find(agent, id);
+    Instance node = NodeRecord.find(reading.view(), agent);
+    if (id.kind() != LocalId.Kind.CHECK || node == null || node.check(id.text()) == null) {
+      return instances;
+    }
+    return Stream.concat(instances.stream(), Stream.of(NodeRecord.keyOf(agent))).toList();
+  }
+
+  private Future<List<InstanceName>> findAfterMiss(Call call, LocalId id) {
+    return read(call.requester(), Consistency.LINEARIZABLE)
+        .compose(
+            reading ->
+                accessible(call, reading, holders(reading, Agent.of(call), id))
+                    .compose(
+                        names ->
+                            names.isEmpty()
+                                ? refuseUnknown(call, reading, id)
+                                : Future.succeededFuture(names)));
+  }
+
+  private <T> Future<T> refuseUnknown(Call call, Reading reading, LocalId id) {
+    boolean elsewhere =
+        table.findAtAnyAgent(call.namespace(), id).stream()
+            .anyMatch(name -> mayRead(reading, name));
+    String hint = elsewhere ? ". Another address has this id; see --consul-nodes=shared" : "";
+    return requireWriteOfAnyInstance(call)
+        .compose(
+            allowed -> Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownText(id) + hint)));
+  }
+
+  /** Some clients register again on the code, and others on the text of older servers. */
+  static String unknownText(LocalId id) {
+    String quoted = "\"" + id.text() + "\"";
+    return switch (id.kind()) {
+      case SERVICE -> "Unknown service ID " + quoted;
+      case CHECK ->
+          "Unknown check ID " + quoted + ": CheckID " + quoted + " does not have associated TTL";
+    };
+  }
+
+  /** Tells a caller without any permission so, whatever it has asked for. */
+  public Future<?> requireWriteOfAnyInstance(Call call) {
+    Keys instances = Keys.prefix(call.namespace().keys().serving());
+    return registry.store().requireWriteOfAny(call.requester(), instances);
+  }
+
+  /** Returns those of some instances that the caller may read or write. */
+  public Future<List<InstanceName>> accessible(
+      Call call, Reading reading, List<InstanceName> names) {
+    if (names.stream().allMatch(name -> mayRead(reading, name))) {
+      return Future.succeededFuture(names);
+    }
+    return writable(call, names)
+        .map(
+            writable ->
+                names.stream()
+                    .filter(name -> writable.contains(name) || mayRead(reading, name))
+                    .toList());
+  }
+
+  /** Returns those of some instances that the caller may write. */
+  public Future<List<InstanceName>> writable(Call call, List<InstanceName> names) {
+    List<? extends Future<?>> checks =
+        names.stream()
+            .map(name -> registry.instances().requireWrite(call.requester(), name))
+            .toList();
+    return Future.join(checks)
+        .otherwiseEmpty()
+        .map(
+            done ->
+                IntStream.range(0, names.size())
+                    .filter(i -> checks.get(i).succeeded())
+                    .mapToObj(names::get)
+                    .toList());
+  }
+
+  private static boolean mayRead(Reading reading, InstanceName name) {
+    Instance instance = reading.view().instance(name);
+    return instance != null && reading.selection().has(instance);
+  }
+}

@@ -1,0 +1,216 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.Filter;
+import io.mooring.dialect.consul.http.JsonParts;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The reads below {@code agent}, which see what the caller's node has registered. */
+public final class AgentReads {
+
+  private final RegistryAccess registry;
+  private final DialectLoop loop;
+  private final AgentIndex index;
+  private final JsonParts json;
+  private final RecentNotes notes;
+
+  public AgentReads(
+      RegistryAccess registry,
+      DialectLoop loop,
+      AgentIndex index,
+      JsonParts json,
+      RecentNotes notes) {
+    this.registry = registry;
+    this.loop = loop;
+    this.index = index;
+    this.json = json;
+    this.notes = notes;
+  }
+
+  public void addTo(ConsulApi api) {
+    api.add("GET", "agent/services", this::services);
+    api.add("GET", "agent/checks", this::checks);
+    api.add("GET", "agent/service/", this::service);
+    api.add("GET", "agent/health/service/id/", this::healthById);
+    api.add("GET", "agent/health/service/name/", this::healthByName);
+  }
+
+  /** Some instances of the caller's node, which are converted each time that they are streamed. */
+  private record Entries(Reading reading, List<InstanceName> names, Call call, RecentNotes notes) {
+
+    NodeEntry node() {
+      InstanceName key = NodeRecord.keyOf(Agent.of(call));
+      return NodeEntry.ofCaller(call, reading)
+          .withChecks(check -> notes.newest(reading.view(), key, check));
+    }
+
+    Stream<ServiceEntry> stream() {
+      return names.stream().flatMap(name -> Stream.ofNullable(entryOf(name)));
+    }
+
+    private @Nullable ServiceEntry entryOf(InstanceName name) {
+      Instance instance = reading.view().instance(name);
+      if (instance == null || !reading.selection().has(instance)) {
+        return null;
+      }
+      return ServiceEntry.of(
+              new Named(name.service(), instance), reading, call.settings().datacenter())
+          .withChecks(check -> notes.newest(reading.view(), name, check));
+    }
+  }
+
+  /**
+   * Makes a reply off the loop, from the instances that a function selects at the caller's node.
+   */
+  private Future<HttpReply> serve(
+      Call call, Function<Agent, List<InstanceName>> select, Function<Entries, HttpReply> encode) {
+    // An agent answers without a leader, and so does a member.
+    Consistency consistency =
+        registry.leaderId() == 0 ? Consistency.LOCAL : Consistency.LINEARIZABLE;
+    return index
+        .read(call.requester(), consistency)
+        .map(reading -> new Entries(reading, select.apply(Agent.of(call)), call, notes))
+        .compose(entries -> loop.offLoop(() -> encode.apply(entries)));
+  }
+
+  private Future<HttpReply> serveOne(
+      Call call, String id, HttpReply unknown, Function<ServiceEntry, HttpReply> encode) {
+    return serve(
+        call,
+        agent -> index.table().find(agent, LocalId.ofService(id)),
+        entries -> entries.stream().findAny().map(encode).orElse(unknown));
+  }
+
+  private Future<HttpReply> services(Call call) {
+    return mapBy(
+        "ID",
+        call,
+        ServiceEntry.SAMPLE.serviceJson(),
+        entries -> entries.stream().map(ServiceEntry::serviceJson));
+  }
+
+  private Future<HttpReply> checks(Call call) {
+    return mapBy(
+        "CheckID",
+        call,
+        ServiceEntry.SAMPLE.checksJson().findFirst().orElseThrow(),
+        entries ->
+            Stream.concat(
+                entries.node().registeredChecksJson(),
+                entries.stream().flatMap(ServiceEntry::checksJson)));
+  }
+
+  private Future<HttpReply> mapBy(
+      String idField, Call call, JsonObject sample, Function<Entries, Stream<JsonObject>> shape) {
+    Predicate<JsonObject> filter = Filter.parse(call.text("filter"), sample);
+    return serve(
+        call,
+        index.table()::allOf,
+        entries ->
+            JsonParts.object(List.of(json.fieldsBy(idField, shape.apply(entries).filter(filter)))));
+  }
+
+  private Future<HttpReply> service(Call call) {
+    String id = call.requiredRest("service ID");
+    if (call.has("hash")) {
+      throw Exchange.invalid("Mooring does not block on a hash; use health/service with an index");
+    }
+    return serveOne(
+        call,
+        id,
+        HttpReply.text(404, "unknown service ID: " + id),
+        entry -> {
+          JsonObject service = entry.serviceJson();
+          String hash = HexFormat.of().toHexDigits(service.encode().hashCode());
+          return HttpReply.json(200, service.put("ContentHash", hash));
+        });
+  }
+
+  private Future<HttpReply> healthById(Call call) {
+    String id = call.requiredRest("service ID");
+    boolean asText = wantsText(call);
+    return serveOne(
+        call,
+        id,
+        HttpReply.text(404, "ServiceId " + id + " Not Found"),
+        entry ->
+            asText
+                ? healthText(entry.state(), entry.isInMaintenance())
+                : HttpReply.json(statusOf(entry.state()), aggregated(entry)));
+  }
+
+  private Future<HttpReply> healthByName(Call call) {
+    String name = call.requiredRest("service name");
+    boolean asText = wantsText(call);
+    String segment = RegistryAccess.segment(name);
+    return serve(
+        call,
+        agent ->
+            index.table().allOf(agent).stream()
+                .filter(instance -> instance.service().name().equalsIgnoreCase(segment))
+                .toList(),
+        entries -> {
+          List<State> states = entries.stream().map(ServiceEntry::state).toList();
+          if (states.isEmpty()) {
+            return HttpReply.text(404, "ServiceName " + name + " Not Found");
+          }
+          State worst = ServiceEntry.worst(states);
+          return asText
+              ? healthText(worst, entries.stream().anyMatch(ServiceEntry::isInMaintenance))
+              : healthList(worst, entries);
+        });
+  }
+
+  private static boolean wantsText(Call call) {
+    return call.text("format").equals("text")
+        || call.exchange().header("Accept").equals("text/plain");
+  }
+
+  private static HttpReply healthText(State state, boolean inMaintenance) {
+    return HttpReply.text(statusOf(state), inMaintenance ? "maintenance" : state.text());
+  }
+
+  private HttpReply healthList(State worst, Entries entries) {
+    byte[] elements = json.elements(entries.stream().map(AgentReads::aggregated));
+    return HttpReply.of(statusOf(worst), HttpReply.JSON, JsonParts.array(List.of(elements)).body());
+  }
+
+  /** Load balancers use these routes as their own checks, and go by the status. */
+  private static int statusOf(State state) {
+    return switch (state) {
+      case PASSING -> 200;
+      case WARNING -> 429;
+      case PENDING, CRITICAL -> 503;
+    };
+  }
+
+  private static JsonObject aggregated(ServiceEntry entry) {
+    Stream<JsonObject> checks =
+        Stream.concat(entry.node().registeredChecksJson(), entry.checksJson());
+    return new JsonObject()
+        .put("AggregatedStatus", entry.isInMaintenance() ? "maintenance" : entry.state().text())
+        .put("Service", entry.serviceJson())
+        .put("Checks", new JsonArray(checks.toList()));
+  }
+}

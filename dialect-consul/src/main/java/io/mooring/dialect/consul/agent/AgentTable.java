@@ -1,0 +1,205 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.consul.http.Call;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consul's instances by the ids that an agent gives its services and checks. It catches up with the
+ * catalogue when it is asked to, so it costs nothing unless it is used. It checks no permission.
+ *
+ * <p>One for each member, since it grows with the catalogue. Any thread; so a lookup may show a
+ * later state than the caller has caught up with.
+ */
+public final class AgentTable {
+
+  /** The scope of ids. */
+  public record Agent(Namespace namespace, String node) {
+    public static Agent of(Call call) {
+      return new Agent(call.namespace(), call.node());
+    }
+  }
+
+  /** The id of a service, which one instance of an agent has, or of a check, which several may. */
+  public record LocalId(Kind kind, String text) {
+
+    enum Kind {
+      SERVICE,
+      CHECK
+    }
+
+    public static LocalId ofService(String text) {
+      return new LocalId(Kind.SERVICE, text);
+    }
+
+    public static LocalId ofCheck(String text) {
+      return new LocalId(Kind.CHECK, text);
+    }
+  }
+
+  /** The instances of one agent. */
+  private static final class Ids {
+    private final Map<String, InstanceName> services = new TreeMap<>();
+    private final Map<String, List<InstanceName>> checks = new HashMap<>();
+
+    /** That of the node, as its newest instance has it. */
+    private String address = "";
+
+    List<InstanceName> find(LocalId id) {
+      if (id.kind() == LocalId.Kind.CHECK) {
+        return List.copyOf(checks.getOrDefault(id.text(), List.of()));
+      }
+      InstanceName name = services.get(id.text());
+      return name == null ? List.of() : List.of(name);
+    }
+  }
+
+  private Map<Agent, Ids> agents = new HashMap<>();
+  private @Nullable CatalogueCursor cursor;
+
+  /** Completes when the table of the last reset is built, which happens off the loops. */
+  private CompletableFuture<?> built = CompletableFuture.completedFuture(null);
+
+  /** Applies what is new in a view. Returns null, or else what to wait for before another call. */
+  synchronized @Nullable CompletableFuture<?> catchUp(CatalogueView view, DialectLoop loop) {
+    if (cursor == null || built.isCompletedExceptionally()) {
+      cursor = loop.cursor();
+    }
+    if (built.isDone()) {
+      cursor.deliver(view, new Follower(loop));
+    }
+    return built.isDone() && !built.isCompletedExceptionally() ? null : built;
+  }
+
+  public synchronized List<InstanceName> find(Agent agent, LocalId id) {
+    Ids ids = agents.get(agent);
+    return ids == null ? List.of() : ids.find(id);
+  }
+
+  /** Returns the instances of an agent, in the order of their ids. */
+  public synchronized List<InstanceName> allOf(Agent agent) {
+    Ids ids = agents.get(agent);
+    return ids == null ? List.of() : List.copyOf(ids.services.values());
+  }
+
+  /** Returns whether an agent has an instance. */
+  public synchronized boolean has(Agent agent) {
+    return agents.containsKey(agent);
+  }
+
+  /** Returns the address that the instances of an agent have for it; empty if there are none. */
+  public synchronized String addressOf(Agent agent) {
+    Ids ids = agents.get(agent);
+    return ids == null ? "" : ids.address;
+  }
+
+  /** Returns the names of the nodes that have instances and an address. */
+  synchronized List<String> nodesAt(Namespace namespace, String address) {
+    return agents.entrySet().stream()
+        .filter(agent -> agent.getValue().address.equals(address))
+        .filter(agent -> agent.getKey().namespace().equals(namespace))
+        .map(agent -> agent.getKey().node())
+        .toList();
+  }
+
+  /** Returns the instances that have an id at any agent of a namespace. */
+  synchronized List<InstanceName> findAtAnyAgent(Namespace namespace, LocalId id) {
+    return agents.entrySet().stream()
+        .filter(agent -> agent.getKey().namespace().equals(namespace))
+        .flatMap(agent -> agent.getValue().find(id).stream())
+        .toList();
+  }
+
+  private synchronized void replace(Map<Agent, Ids> table) {
+    agents = table;
+  }
+
+  /** Runs under the lock of the table. */
+  private final class Follower implements CatalogueCursor.Follower {
+    private final DialectLoop loop;
+
+    Follower(DialectLoop loop) {
+      this.loop = loop;
+    }
+
+    @Override
+    public void reset(CatalogueView view) {
+      built =
+          loop.offLoop(() -> tableOf(view))
+              .toCompletionStage()
+              .thenAccept(AgentTable.this::replace)
+              .toCompletableFuture();
+    }
+
+    @Override
+    public void changed(Change change) {
+      remove(change.service(), change.before());
+      add(agents, change.service(), change.after());
+    }
+  }
+
+  private static Map<Agent, Ids> tableOf(CatalogueView view) {
+    Map<Agent, Ids> table = new HashMap<>();
+    for (Service service : view.allServices()) {
+      for (Instance instance : service.allInstances()) {
+        add(table, service.fullName(), instance);
+      }
+    }
+    return table;
+  }
+
+  private static void add(Map<Agent, Ids> table, ServiceName service, @Nullable Instance instance) {
+    if (instance == null || !ConsulDetails.isConsuls(instance)) {
+      return;
+    }
+    ConsulDetails details = ConsulDetails.of(instance);
+    InstanceName name = new InstanceName(service, instance.id());
+    Agent agent = new Agent(service.namespace(), details.node().name());
+    Ids ids = table.computeIfAbsent(agent, any -> new Ids());
+    ids.services.put(details.id(), name);
+    ids.address = details.node().address();
+    for (HealthCheck check : instance.checks()) {
+      List<InstanceName> holders =
+          ids.checks.computeIfAbsent(check.id(), any -> new ArrayList<>(1));
+      if (!holders.contains(name)) {
+        holders.add(name);
+      }
+    }
+  }
+
+  /** A service id that another instance has taken meanwhile stays with that. */
+  private void remove(ServiceName service, @Nullable Instance instance) {
+    if (instance == null || !ConsulDetails.isConsuls(instance)) {
+      return;
+    }
+    ConsulDetails details = ConsulDetails.of(instance);
+    InstanceName name = new InstanceName(service, instance.id());
+    Agent agent = new Agent(service.namespace(), details.node().name());
+    Ids ids = agents.getOrDefault(agent, new Ids());
+    ids.services.remove(details.id(), name);
+    for (HealthCheck check : instance.checks()) {
+      List<InstanceName> holders = ids.checks.get(check.id());
+      if (holders != null && holders.remove(name) && holders.isEmpty()) {
+        ids.checks.remove(check.id());
+      }
+    }
+    if (ids.services.isEmpty()) {
+      agents.remove(agent);
+    }
+  }
+}

@@ -1,0 +1,372 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.control.ControlKeys;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.InstanceAccess;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.agent.ServiceDefinition.OtherChecks;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registrations, their checks, and maintenance: the writes below {@code agent}. Requests name
+ * services and checks by their ids on the caller's node. Confined to its loop.
+ *
+ * <p>Several instances of a node may give their checks the same id. In Consul the last one takes
+ * the check, and the others pass for ever. Here each keeps its own, and a request for the id
+ * applies to all of them.
+ */
+public final class AgentWrites {
+
+  private static final HttpReply DONE = HttpReply.empty(200);
+  private static final String DEFAULT_REASON =
+      "Maintenance mode is enabled for this service, but no reason was provided.";
+
+  private final RegistryAccess registry;
+  private final InstanceAccess instances;
+  private final AgentIndex index;
+  private final NodeWrites nodes;
+  private final RecentNotes notes;
+
+  public AgentWrites(
+      RegistryAccess registry, AgentIndex index, NodeWrites nodes, RecentNotes notes) {
+    this.registry = registry;
+    this.nodes = nodes;
+    this.notes = notes;
+    this.instances = registry.instances();
+    this.index = index;
+  }
+
+  public void addTo(ConsulApi api) {
+    int bodyBytes = ConsulLimits.DEFINITION_BYTES;
+    api.add("PUT", "agent/service/register", this::register).body(bodyBytes);
+    api.add("PUT", "agent/service/deregister/", this::deregister);
+    api.add("PUT", "agent/service/maintenance/", this::maintenance);
+    api.add("PUT", "agent/maintenance", this::maintenanceOfNode);
+    api.add("PUT", "agent/check/register", this::registerCheck).body(bodyBytes);
+    api.add("PUT", "agent/check/deregister/", this::deregisterCheck);
+    api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")));
+    api.add("PUT", "agent/check/warn/", call -> heartbeat(call, State.WARNING, call.text("note")));
+    api.add("PUT", "agent/check/fail/", call -> heartbeat(call, State.CRITICAL, call.text("note")));
+    api.add("PUT", "agent/check/update/", this::updateCheck).body(bodyBytes);
+  }
+
+  // Services.
+
+  private Future<HttpReply> register(Call call) {
+    ConsulDetails.Node node = new ConsulDetails.Node(call.node(), call.exchange().caller());
+    ServiceDefinition sent = ServiceDefinition.ofAgent(call.body(), node);
+    OtherChecks otherChecks =
+        call.isTrue("replace-existing-checks") ? OtherChecks.REMOVE : OtherChecks.KEEP;
+    return store(call, sent, otherChecks).map(DONE);
+  }
+
+  /** Adds or replaces a service on the node of its definition. */
+  public Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
+    InstanceName spelled = sent.details().nameIn(call.namespace());
+    AtomicReference<@Nullable Draft> renamed = new AtomicReference<>();
+    return instances
+        .admit(call.requester(), spelled, sent.healthChecks())
+        .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(
+            reading ->
+                instances
+                    .resolve(call.requester(), spelled)
+                    .compose(name -> freeIds(call, reading, sent, name, renamed::set).map(name)))
+        .compose(
+            name ->
+                instances.register(
+                    call.requester(),
+                    name,
+                    List.of(),
+                    earlier -> {
+                      Draft other = renamed.get();
+                      return onItsNode(
+                          sent,
+                          earlier == null ? other : earlier,
+                          earlier == null && other != null
+                              ? sent.toDraftAfterRename(name, other, otherChecks)
+                              : sent.toDraft(name, earlier, otherChecks));
+                    }));
+  }
+
+  /** An instance of a node that is failing must not be up for a moment. */
+  private Draft onItsNode(ServiceDefinition sent, @Nullable Draft earlier, Draft instance) {
+    Agent agent = new Agent(instance.name().service().namespace(), sent.details().node().name());
+    CatalogueView view = registry.view();
+    NodeEffects effects =
+        earlier != null && NodeRecord.mayBeLeftOut(view, agent)
+            ? NodeEffects.storedIn(earlier)
+            : NodeEffects.of(view, agent);
+    return effects.isNone() ? instance : effects.applyTo(instance);
+  }
+
+  /**
+   * An id that is registered under another service's name leaves that service. This comes first:
+   * after the registration, a repeated request would not find it.
+   *
+   * @param onRenamed gets the instance that is removed for that
+   */
+  private Future<?> freeIds(
+      Call call,
+      Reading reading,
+      ServiceDefinition sent,
+      InstanceName name,
+      Consumer<Draft> onRenamed) {
+    Agent agent = new Agent(call.namespace(), sent.details().node().name());
+    List<Future<?>> writes = new ArrayList<>();
+    for (InstanceName earlier : index.table().find(agent, LocalId.ofService(sent.details().id()))) {
+      if (!earlier.equals(name)) {
+        writes.add(
+            instances.update(
+                call.requester(),
+                earlier,
+                own -> {
+                  onRenamed.accept(own);
+                  return null;
+                }));
+      }
+    }
+    Endpoint endpoint = Draft.endpoint(sent.endpoint());
+    for (CheckDefinition check : sent.checks()) {
+      writes.add(
+          takeFromPredecessors(call, reading, agent, check.id(), new Successor(name, endpoint)));
+    }
+    return Future.all(writes);
+  }
+
+  private Future<HttpReply> deregister(Call call) {
+    LocalId id = LocalId.ofService(call.requiredRest("service ID"));
+    return apply(call, id, name -> remove(call, name));
+  }
+
+  private Future<Boolean> remove(Call call, InstanceName name) {
+    return instances.update(call.requester(), name, own -> null);
+  }
+
+  /** Maintenance is a drain, so its end also ends one that an operator has made. */
+  private Future<HttpReply> maintenance(Call call) {
+    boolean enable = enables(call);
+    LocalId id = LocalId.ofService(call.requiredRest("service ID"));
+    if (!enable) {
+      return apply(call, id, name -> undrain(call, name));
+    }
+    String reason = call.text("reason").isEmpty() ? DEFAULT_REASON : call.text("reason");
+    return apply(
+        call,
+        id,
+        name -> instances.update(call.requester(), name, own -> inMaintenance(own, reason)));
+  }
+
+  private static boolean enables(Call call) {
+    if (call.text("enable").isEmpty()) {
+      throw Exchange.invalid("Missing value for enable");
+    }
+    return call.isTrue("enable");
+  }
+
+  private Future<HttpReply> maintenanceOfNode(Call call) {
+    return enables(call)
+        ? nodes.beginMaintenance(call, call.text("reason")).map(DONE)
+        : nodes.removeCheck(call, Agent.of(call), NodeRecord.MAINTENANCE).map(DONE);
+  }
+
+  /** As in Consul, the first reason stays. */
+  private static Draft inMaintenance(Draft own, String reason) {
+    ConsulDetails details = ConsulDetails.of(own);
+    String first = details.maintenance().isEmpty() ? reason : details.maintenance();
+    return details.withMaintenance(first).writeTo(own);
+  }
+
+  private Future<Boolean> undrain(Call call, InstanceName name) {
+    return instances
+        .undrain(call.requester(), name)
+        .map(
+            outcome -> {
+              if (outcome != ControlKeys.Undrain.DONE) {
+                throw Exchange.invalid("The value of this instance itself says that it is drained");
+              }
+              return true;
+            });
+  }
+
+  // Checks.
+
+  private Future<HttpReply> registerCheck(Call call) {
+    Fields body = call.body();
+    if (!body.isSet("Name")) {
+      throw Exchange.invalid("Missing check name");
+    }
+    String id = body.text("ID", body.text("CheckID", body.text("Name")));
+    CheckDefinition sent = CheckDefinition.ofAgent(body, id, call.exchange().caller());
+    if (!body.isSet("ServiceID")) {
+      return nodes.addCheck(call, sent).map(DONE);
+    }
+    return apply(
+        call, LocalId.ofService(body.text("ServiceID")), name -> addCheck(call, name, sent));
+  }
+
+  private Future<Boolean> addCheck(Call call, InstanceName name, CheckDefinition sent) {
+    return instances
+        .admit(call.requester(), name, List.of(sent.check()))
+        .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(
+            reading -> {
+              Instance owner = reading.view().instance(name);
+              if (owner == null) {
+                return Future.succeededFuture();
+              }
+              Successor successor = new Successor(name, owner.endpoint());
+              return takeFromPredecessors(call, reading, Agent.of(call), sent.id(), successor);
+            })
+        .compose(taken -> instances.update(call.requester(), name, own -> withCheck(own, sent)));
+  }
+
+  public static Draft withCheck(Draft own, CheckDefinition sent) {
+    sent.addTo(own, own.check(sent.id()));
+    return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
+  }
+
+  /** An instance that registers a check. */
+  private record Successor(InstanceName name, Endpoint endpoint) {
+
+    /** Only one process has a port, so another instance of the service there is its earlier run. */
+    boolean follows(InstanceName other, @Nullable Instance instance) {
+      return instance != null
+          && !other.equals(name)
+          && other.service().equals(name.service())
+          && endpoint.port() != 0
+          && instance.endpoint().equals(endpoint);
+    }
+  }
+
+  /** The heartbeats of a program that has come back under a new id must not keep its old one. */
+  private Future<?> takeFromPredecessors(
+      Call call, Reading reading, Agent agent, String checkId, Successor successor) {
+    return Future.all(
+        index.table().find(agent, LocalId.ofCheck(checkId)).stream()
+            .filter(holder -> successor.follows(holder, reading.view().instance(holder)))
+            .map(holder -> instances.update(call.requester(), holder, own -> giveUp(own, checkId)))
+            .toList());
+  }
+
+  /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
+  private static @Nullable Draft giveUp(Draft own, String checkId) {
+    HealthCheck lost = own.check(checkId);
+    long checkCount = own.checks().stream().filter(it -> !NodeEffects.isMirror(it)).count();
+    if (lost != null && CheckDefinition.isLive(lost) && checkCount == 1) {
+      return null;
+    }
+    return withoutCheck(own, checkId);
+  }
+
+  private Future<HttpReply> deregisterCheck(Call call) {
+    String id = call.requiredRest("check ID");
+    return apply(call, LocalId.ofCheck(id), name -> removeCheck(call, Agent.of(call), name, id));
+  }
+
+  public Future<Boolean> removeCheck(Call call, Agent agent, InstanceName name, String checkId) {
+    if (name.service().ofNodes()) {
+      return nodes.removeCheck(call, agent, checkId);
+    }
+    return instances.update(call.requester(), name, own -> withoutCheck(own, checkId));
+  }
+
+  private static Draft withoutCheck(Draft own, String checkId) {
+    return ConsulDetails.of(own).writeTo(own.removeCheck(checkId));
+  }
+
+  private Future<HttpReply> updateCheck(Call call) {
+    Fields body = call.body();
+    return heartbeat(call, CheckDefinition.parseState(body.text("Status")), body.text("Output"));
+  }
+
+  /** Renews a TTL check. While the state stays, it seldom writes; see {@link RecentNotes}. */
+  private Future<HttpReply> heartbeat(Call call, State state, String output) {
+    String id = call.requiredRest("check ID");
+    return apply(
+        call,
+        LocalId.ofCheck(id),
+        name -> {
+          Supplier<Future<Boolean>> renew =
+              () ->
+                  instances
+                      .renewCheck(call.requester(), name, id, state, output)
+                      .compose(
+                          found ->
+                              found
+                                  ? keepNote(call, name, id, output).map(true)
+                                  : Future.succeededFuture(false));
+          return name.service().ofNodes() ? nodes.withEffects(Agent.of(call), renew) : renew.get();
+        });
+  }
+
+  /** The heartbeat has counted, so it succeeds even if its note cannot be stored. */
+  private Future<?> keepNote(Call call, InstanceName name, String checkId, String note) {
+    if (!notes.offer(registry.view(), name, checkId, note, registry.unixMs())) {
+      return Future.succeededFuture();
+    }
+    return instances
+        .update(
+            call.requester(),
+            name,
+            own -> {
+              HealthCheck check = own.check(checkId);
+              return check == null ? own : own.put(check.with(check.state(), note));
+            })
+        .otherwiseEmpty();
+  }
+
+  /**
+   * Applies a write to the instances with an id.
+   *
+   * @param write returns false if it has not found what it changes; 404 follows if none has
+   */
+  private Future<HttpReply> apply(
+      Call call, LocalId id, Function<InstanceName, Future<Boolean>> write) {
+    return index
+        .find(call, id)
+        .compose(
+            names -> names.size() == 1 ? write.apply(names.get(0)) : applyToAll(call, names, write))
+        .map(
+            found -> {
+              if (!found) {
+                throw Exchange.error(Code.NOT_FOUND, AgentIndex.unknownText(id));
+              }
+              return DONE;
+            });
+  }
+
+  /** It leaves out the instances of other users, unless there are no others. */
+  private Future<Boolean> applyToAll(
+      Call call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
+    return index
+        .writable(call, names)
+        .map(writable -> (writable.isEmpty() ? names : writable).stream().map(write).toList())
+        .compose(writes -> Future.all(writes).map(all -> writes.stream().anyMatch(Future::result)));
+  }
+}

@@ -1,0 +1,219 @@
+package io.mooring.dialect.consul.agent;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Probe;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A check as a client sends it. */
+public record CheckDefinition(HealthCheck check, CheckLabel label) {
+
+  /** No agent reports a dead host, and Spring never registers again: so it is long, but finite. */
+  private static final long DEFAULT_REMOVAL_MS = TimeUnit.HOURS.toMillis(72);
+
+  // As in Consul.
+  private static final long MIN_REMOVAL_MS = TimeUnit.MINUTES.toMillis(1);
+  private static final long DEFAULT_TIMEOUT_MS = 10_000;
+  private static final long MIN_INTERVAL_MS = 1_000;
+
+  private static final List<String> UNSUPPORTED_FIELDS =
+      List.of(
+          "Script",
+          "Args",
+          "ScriptArgs",
+          "DockerContainerID",
+          "AliasNode",
+          "AliasService",
+          "UDP",
+          "H2PING",
+          "OSService",
+          "TCPUseTLS");
+
+  /** The scheme of a URL, as group 1, and a host that means the agent's: loopback, or none. */
+  private static final Pattern AGENT_HOST =
+      Pattern.compile("^([a-z]+://)(?:localhost|127\\.0\\.0\\.1|\\[::1])?(?=[:/?]|$)");
+
+  private static final Pattern LOGIN = Pattern.compile("^(?<scheme>https?://)(?<login>[^/?#]*)@");
+
+  /**
+   * Reads a check that members run, or that its owner renews.
+   *
+   * @param caller the address that stands for the agent's host
+   */
+  static CheckDefinition ofAgent(Fields fields, String id, String caller) {
+    for (String field : UNSUPPORTED_FIELDS) {
+      if (fields.isSet(field)) {
+        throw Exchange.invalid("Mooring has TTL, HTTP, TCP and gRPC checks, and no " + field);
+      }
+    }
+    long ttlSeconds = (millis(fields, "TTL") + 999) / 1_000;
+    String url = urlOf(fields);
+    boolean hasTtl = ttlSeconds > 0;
+    boolean hasProbe = !url.isEmpty();
+    if (hasTtl == hasProbe) {
+      throw Exchange.invalid("Invalid check: it needs either a TTL, or one of HTTP, TCP and GRPC");
+    }
+    long removalMs = removalMs(fields);
+    Probe probe = hasProbe ? valid(() -> probeOf(fields, escaped(url), caller)) : null;
+    State state = fields.isSet("Status") ? parseState(fields.text("Status")) : State.PENDING;
+    return new CheckDefinition(
+        valid(() -> new HealthCheck(id, probe, ttlSeconds, 0, removalMs, state, "")),
+        CheckLabel.of(fields));
+  }
+
+  /** Reads a check of {@code catalog/register}, whose status only another registration changes. */
+  public static CheckDefinition ofCatalog(Fields fields) {
+    State state = parseState(fields.text("Status", State.CRITICAL.text()));
+    String id = fields.text("CheckID", fields.text("Name"));
+    return new CheckDefinition(
+        valid(() -> new HealthCheck(id, null, 0, 0, 0, state, fields.text("Output"))),
+        CheckLabel.of(fields));
+  }
+
+  /** Turns a broken rule of the catalogue into an error for the caller. */
+  private static <T> T valid(Supplier<T> create) {
+    try {
+      return create.get();
+    } catch (IllegalArgumentException broken) {
+      throw Exchange.invalid(String.valueOf(broken.getMessage()));
+    }
+  }
+
+  static State parseState(String word) {
+    State state = State.named(word);
+    if (state == null || state == State.PENDING) {
+      throw Exchange.invalid("Invalid check status: it must be passing, warning or critical");
+    }
+    return state;
+  }
+
+  /** Returns a duration; 0 only if there is none. */
+  private static long millis(Fields fields, String name) {
+    long ns = fields.durationNs(name);
+    return ns == 0 ? 0 : Math.max(1, TimeUnit.NANOSECONDS.toMillis(ns));
+  }
+
+  private static long removalMs(Fields fields) {
+    long sentMs = millis(fields, "DeregisterCriticalServiceAfter");
+    return sentMs == 0 ? DEFAULT_REMOVAL_MS : Math.max(MIN_REMOVAL_MS, sentMs);
+  }
+
+  /** Returns the URL of the probe; empty if there is none. Of several, Consul runs the first. */
+  private static String urlOf(Fields fields) {
+    if (fields.isSet("HTTP")) {
+      return fields.text("HTTP");
+    }
+    if (fields.isSet("TCP")) {
+      return "tcp://" + fields.text("TCP");
+    }
+    if (fields.isSet("GRPC")) {
+      String scheme = fields.isTrue("GRPCUseTLS") ? "grpcs" : "grpc";
+      return scheme + "://" + fields.text("GRPC");
+    }
+    return "";
+  }
+
+  /** Go's client escapes spaces and letters beyond ASCII in a path. */
+  private static String escaped(String url) {
+    StringBuilder ascii = new StringBuilder();
+    for (byte unit : url.getBytes(UTF_8)) {
+      if (unit < 0 || unit == ' ') {
+        ascii.append('%').append(HexFormat.of().withUpperCase().toHexDigits(unit));
+      } else {
+        ascii.append((char) unit);
+      }
+    }
+    return ascii.toString();
+  }
+
+  /** In Consul a check of {@code localhost} runs on the host that has registered it. */
+  static String atCaller(String url, String caller) {
+    String host = new Endpoint("", caller, 0).address();
+    return AGENT_HOST.matcher(url).replaceFirst("$1" + Matcher.quoteReplacement(host));
+  }
+
+  private static Probe probeOf(Fields fields, String sentUrl, String caller) {
+    long intervalMs = millis(fields, "Interval");
+    long sentTimeoutMs = millis(fields, "Timeout");
+    if (intervalMs == 0) {
+      throw Exchange.invalid("Invalid check: Interval must be > 0 for HTTP, TCP or GRPC checks");
+    }
+    long timeoutMs = sentTimeoutMs == 0 ? DEFAULT_TIMEOUT_MS : sentTimeoutMs;
+    Map<String, String> headers = JsonFields.textMap(fields, "Header");
+    headers.keySet().removeIf("Connection"::equalsIgnoreCase); // each probe has its own
+    String url = atCaller(moveLoginToHeader(sentUrl, headers), caller);
+    return new Probe(
+        url,
+        Math.max(MIN_INTERVAL_MS, intervalMs),
+        Math.min(timeoutMs, Probe.MAX_TIMEOUT_MS),
+        Math.max(1, JsonFields.count(fields, "SuccessBeforePassing", Integer.MAX_VALUE)),
+        Math.max(1, JsonFields.count(fields, "FailuresBeforeCritical", Integer.MAX_VALUE)),
+        new Probe.Options(
+            fields.text("Method", "GET"),
+            headers,
+            fields.text("Body"),
+            !fields.isTrue("DisableRedirects"),
+            !fields.isTrue("TLSSkipVerify"),
+            fields.text("TLSServerName")));
+  }
+
+  /** Returns a URL without its user and password, which become a header as in Go's client. */
+  private static String moveLoginToHeader(String url, Map<String, String> headers) {
+    Matcher login = LOGIN.matcher(url);
+    if (!login.find()) {
+      return url;
+    }
+    if (headers.keySet().stream().noneMatch("Authorization"::equalsIgnoreCase)) {
+      String sent = login.group("login");
+      String credentials = Exchange.decode(sent.contains(":") ? sent : sent + ":");
+      headers.put(
+          "Authorization",
+          "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8)));
+    }
+    return login.group("scheme") + url.substring(login.end());
+  }
+
+  String id() {
+    return check.id();
+  }
+
+  /** Returns whether a check has a TTL or a probe, so that its status follows the instance. */
+  static boolean isLive(HealthCheck check) {
+    return check.probe() != null || check.ttlSeconds() > 0;
+  }
+
+  /**
+   * Adds the check to a draft. One that continues an earlier check keeps its status, as in Consul,
+   * and with the same TTL also its running time: a registration is no heartbeat.
+   *
+   * @param earlier the stored check with the same id; null for none
+   */
+  void addTo(Draft draft, @Nullable HealthCheck earlier) {
+    if (earlier == null || !isLive(check) || !earlier.continues(check)) {
+      draft.renew(check);
+      return;
+    }
+    HealthCheck continued = check.with(earlier.state(), earlier.reason());
+    if (earlier.ttlSeconds() == check.ttlSeconds()) {
+      draft.put(continued.onLease(earlier.leaseId()));
+    } else {
+      draft.renew(continued);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Probe;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+
+/**
+ * A check of a service or of a node with its result, as Consul's readers see it.
+ *
+ * @param state never {@link State#PENDING}: Java's clients read it as an enumeration of three
+ */
+record CheckEntry(String id, CheckLabel label, State state, String output, String type) {
+
+  static final String MAINTENANCE_TYPE = "maintenance";
+
+  static CheckEntry of(HealthCheck check, CheckLabel label) {
+    State state = check.state() == State.PENDING ? State.CRITICAL : check.state();
+    return new CheckEntry(check.id(), label, state, check.reason(), typeOf(check));
+  }
+
+  /** Consul calls a check by HTTPS {@code http}, and one by gRPC with TLS {@code grpc}. */
+  private static String typeOf(HealthCheck check) {
+    Probe probe = check.probe();
+    if (probe != null) {
+      return probe.target().scheme().replaceFirst("s$", "");
+    }
+    if (check.ttlSeconds() > 0) {
+      return "ttl";
+    }
+    return check.id().equals(NodeRecord.MAINTENANCE) ? MAINTENANCE_TYPE : "";
+  }
+
+  boolean isMaintenance() {
+    return type.equals(MAINTENANCE_TYPE);
+  }
+
+  JsonObject toJson(String node, ServiceEntry.Service of, long index) {
+    return new JsonObject()
+        .put("Node", node)
+        .put("CheckID", id)
+        .put("Name", label.name())
+        .put("Status", state.text())
+        .put("Notes", label.notes())
+        .put("Output", output)
+        .put("ServiceID", of.id())
+        .put("ServiceName", of.name())
+        .put("ServiceTags", new JsonArray(of.tags()))
+        .put("Type", type)
+        .put("Definition", new JsonObject())
+        .put("CreateIndex", index)
+        .put("ModifyIndex", index);
+  }
+}

@@ -1,0 +1,157 @@
+package io.mooring.dialect.consul.agent;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.http.Call;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * A node as Consul's readers see it, and its shapes in JSON.
+ *
+ * @param checks those that were registered, and maintenance
+ * @param hasAgent whether it also shows {@link #AGENT_CHECK}
+ * @param index stands for all of its indexes
+ */
+public record NodeEntry(
+    String id,
+    String name,
+    String address,
+    String datacenter,
+    Map<String, String> taggedAddresses,
+    Map<String, String> meta,
+    List<CheckEntry> checks,
+    boolean hasAgent,
+    long index) {
+
+  /** In Consul it fails with the agent. There is none here, so it passes. */
+  public static final String AGENT_CHECK = "serfHealth";
+
+  /** Returns a node that has no record. */
+  static NodeEntry implied(String name, String address, String datacenter, long index) {
+    return new NodeEntry(
+        derivedId(name),
+        name,
+        address,
+        datacenter,
+        addressesOfAgent(address),
+        Map.of(),
+        List.of(),
+        true,
+        index);
+  }
+
+  /** Returns the caller's node, which exists without a service and without a record. */
+  public static NodeEntry ofCaller(Call call, Reading reading) {
+    Instance stored = NodeRecord.find(reading.view(), Agent.of(call));
+    String datacenter = call.settings().datacenter();
+    String address = call.exchange().caller();
+    return stored == null || !reading.selection().has(stored)
+        ? implied(call.node(), address, datacenter, 1)
+        : of(stored, address, datacenter);
+  }
+
+  /**
+   * Converts a stored node.
+   *
+   * @param callerAddress if not empty, it replaces an address that is only that of another caller
+   */
+  public static NodeEntry of(Instance stored, String callerAddress, String datacenter) {
+    NodeRecord record = NodeRecord.of(stored);
+    String name = NodeRecord.nameOf(stored);
+    String address =
+        record.isInCatalog() || callerAddress.isEmpty() ? record.address() : callerAddress;
+    return new NodeEntry(
+        record.id().isEmpty() ? derivedId(name) : record.id(),
+        name,
+        address,
+        datacenter,
+        record.isInCatalog() ? record.taggedAddresses() : addressesOfAgent(address),
+        stored.metadata(),
+        stored.checks().stream().map(it -> CheckEntry.of(it, record.labelOf(it.id()))).toList(),
+        record.hasAgent(),
+        stored.modRevision());
+  }
+
+  /** Returns an id that is the same on every member. Traefik tells instances apart by it. */
+  private static String derivedId(String name) {
+    return UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString();
+  }
+
+  private static Map<String, String> addressesOfAgent(String address) {
+    Map<String, String> all = new TreeMap<>(Map.of("lan", address, "wan", address));
+    tagsOfFamily(address).forEach(tag -> all.put(tag, address));
+    return all;
+  }
+
+  /** Returns the further tags under which an agent lists an IP address; none for a host name. */
+  static List<String> tagsOfFamily(String address) {
+    byte[] ip = new Endpoint("", address, 0).ip();
+    if (ip == null) {
+      return List.of();
+    }
+    return ip.length == Integer.BYTES
+        ? List.of("lan_ipv4", "wan_ipv4")
+        : List.of("lan_ipv6", "wan_ipv6");
+  }
+
+  NodeEntry withChecks(UnaryOperator<CheckEntry> change) {
+    List<CheckEntry> changed = checks.stream().map(change).toList();
+    return new NodeEntry(
+        id, name, address, datacenter, taggedAddresses, meta, changed, hasAgent, index);
+  }
+
+  /** Returns whether it has all of some metadata, each given as {@code KEY:VALUE}. */
+  public boolean hasMeta(List<String> pairs) {
+    for (String pair : pairs) {
+      String[] parts = pair.split(":", 2);
+      if (!(parts.length == 2 ? parts[1] : "").equals(meta.get(parts[0]))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** As in Consul, no tagged addresses are null: Orbitz's client cannot read an empty object. */
+  public JsonObject toJson() {
+    JsonObject addresses =
+        taggedAddresses.isEmpty() ? null : new JsonObject(new TreeMap<>(taggedAddresses));
+    return new JsonObject()
+        .put("ID", id)
+        .put("Node", name)
+        .put("Address", address)
+        .put("Datacenter", datacenter)
+        .put("TaggedAddresses", addresses)
+        .put("Meta", new JsonObject(new TreeMap<>(meta)))
+        .put("CreateIndex", index)
+        .put("ModifyIndex", index);
+  }
+
+  public Stream<JsonObject> registeredChecksJson() {
+    return checks.stream().map(this::checkJson);
+  }
+
+  public Stream<JsonObject> allChecksJson() {
+    if (!hasAgent) {
+      return registeredChecksJson();
+    }
+    CheckLabel label = new CheckLabel("Serf Health Status", "");
+    CheckEntry ofAgent = new CheckEntry(AGENT_CHECK, label, State.PASSING, "", "");
+    return Stream.concat(registeredChecksJson(), Stream.of(checkJson(ofAgent)));
+  }
+
+  private JsonObject checkJson(CheckEntry check) {
+    return check.toJson(name, ServiceEntry.Service.NONE, index);
+  }
+}

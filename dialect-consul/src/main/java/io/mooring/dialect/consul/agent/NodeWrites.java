@@ -1,0 +1,206 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.InstanceAccess;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the records of nodes, and carries their {@link NodeEffects} into their instances. It does
+ * that as root: the permission for a node is enough to take its instances out. What a request
+ * leaves undone, {@code NodeFollower} finishes. Confined to its loop.
+ */
+public final class NodeWrites {
+
+  private static final int WRITES_AT_ONCE = 32;
+  private static final String DEFAULT_REASON =
+      "Maintenance mode is enabled for this node, but no reason was provided. This is a default"
+          + " message.";
+
+  private final RegistryAccess registry;
+  private final InstanceAccess instances;
+  private final DialectLoop loop;
+  private final AgentIndex index;
+
+  public NodeWrites(RegistryAccess registry, DialectLoop loop, AgentIndex index) {
+    this.registry = registry;
+    this.instances = registry.instances();
+    this.loop = loop;
+    this.index = index;
+  }
+
+  /** Adds or replaces a node; {@code checks} are those that the registration brings. */
+  public Future<?> register(
+      Call call, Agent agent, List<HealthCheck> checks, InstanceRegistrar.Registration node) {
+    InstanceName key = NodeRecord.keyOf(agent);
+    return withEffects(agent, () -> instances.register(call.requester(), key, checks, node));
+  }
+
+  /** Adds a check to the caller's node. */
+  Future<?> addCheck(Call call, CheckDefinition sent) {
+    return register(
+        call,
+        Agent.of(call),
+        List.of(sent.check()),
+        earlier -> NodeRecord.withCheck(ofCaller(call, earlier), sent));
+  }
+
+  /** As in Consul, the first reason stays. */
+  Future<?> beginMaintenance(Call call, String reason) {
+    CheckDefinition maintenance =
+        new CheckDefinition(
+            new HealthCheck(NodeRecord.MAINTENANCE, null, 0, 0, 0, State.CRITICAL, ""),
+            new CheckLabel("Node Maintenance Mode", reason.isEmpty() ? DEFAULT_REASON : reason));
+    return register(
+        call,
+        Agent.of(call),
+        List.of(),
+        earlier -> {
+          Draft node = ofCaller(call, earlier);
+          return node.check(maintenance.id()) == null
+              ? NodeRecord.withCheck(node, maintenance)
+              : node;
+        });
+  }
+
+  private static Draft ofCaller(Call call, @Nullable Draft earlier) {
+    Draft node =
+        earlier != null && NodeRecord.of(earlier).isInCatalog()
+            ? earlier
+            : NodeRecord.draft(Agent.of(call), call.exchange().caller(), Map.of(), earlier);
+    NodeRecord.of(node).setHasAgent();
+    NodeRecord.of(node).setIdleSince(0);
+    return node;
+  }
+
+  /** Returns false if the node has no record. */
+  Future<Boolean> removeCheck(Call call, Agent agent, String checkId) {
+    InstanceName key = NodeRecord.keyOf(agent);
+    return withEffects(
+        agent,
+        () ->
+            instances.update(
+                call.requester(), key, node -> NodeRecord.withoutCheck(node, checkId)));
+  }
+
+  /** Runs a write of a node. If that may have changed the node, its instances follow. */
+  <T> Future<T> withEffects(Agent agent, Supplier<Future<T>> write) {
+    Instance before = NodeRecord.find(registry.view(), agent);
+    return write
+        .get()
+        .compose(
+            result ->
+                isUnchanged(agent, before)
+                    ? Future.succeededFuture(result)
+                    : applyEffects(List.of(agent), List.of()).otherwiseEmpty().map(result));
+  }
+
+  private boolean isUnchanged(Agent agent, @Nullable Instance before) {
+    CatalogueView view = registry.view();
+    return !NodeRecord.mayBeLeftOut(view, agent)
+        && Objects.equals(before, NodeRecord.find(view, agent));
+  }
+
+  /** Brings the instances of some nodes, and some further instances, in line with their nodes. */
+  public Future<Void> applyEffects(Collection<Agent> nodes, Collection<InstanceName> further) {
+    return index
+        .read(root(), Consistency.LOCAL)
+        .compose(reading -> loop.offLoop(() -> outdated(reading.view(), nodes, further)))
+        .compose(
+            outdated -> {
+              Promise<Void> done = Promise.promise();
+              rewrite(outdated, done);
+              return done.future();
+            });
+  }
+
+  private List<InstanceName> outdated(
+      CatalogueView view, Collection<Agent> nodes, Collection<InstanceName> further) {
+    List<InstanceName> names = new ArrayList<>(further);
+    nodes.forEach(node -> names.addAll(index.table().allOf(node)));
+    return names.stream().distinct().filter(name -> isOutdated(view, name)).toList();
+  }
+
+  private static boolean isOutdated(CatalogueView view, InstanceName name) {
+    Instance instance = view.instance(name);
+    return instance != null
+        && ConsulDetails.isConsuls(instance)
+        && !NodeEffects.of(view, nodeOf(name, instance)).holdFor(instance);
+  }
+
+  private static Agent nodeOf(InstanceName name, Instance instance) {
+    return new Agent(name.service().namespace(), ConsulDetails.of(instance).node().name());
+  }
+
+  /** An instance that cannot be written fails the result, and holds up no other. */
+  private void rewrite(List<InstanceName> names, Promise<Void> done) {
+    if (names.isEmpty()) {
+      done.tryComplete();
+      return;
+    }
+    int count = Math.min(names.size(), WRITES_AT_ONCE);
+    Future.join(names.subList(0, count).stream().map(this::rewrite).toList())
+        .onFailure(done::tryFail)
+        .onComplete(any -> loop.execute(() -> rewrite(names.subList(count, names.size()), done)));
+  }
+
+  /** The instances of a node that is left out of the catalogue stay as they are. */
+  private Future<?> rewrite(InstanceName name) {
+    Instance instance = registry.view().instance(name);
+    if (instance == null) {
+      return Future.succeededFuture();
+    }
+    Agent node = nodeOf(name, instance);
+    Future<Boolean> confirmedAbsent =
+        NodeRecord.mayBeLeftOut(registry.view(), node)
+            ? isAbsentFromStore(node)
+            : Future.succeededFuture(false);
+    return confirmedAbsent.compose(
+        absent ->
+            instances.update(
+                root(),
+                name,
+                own -> {
+                  CatalogueView view = registry.view();
+                  boolean unknown = !absent && NodeRecord.mayBeLeftOut(view, node);
+                  return unknown ? own : NodeEffects.of(view, node).applyTo(own);
+                }));
+  }
+
+  private Future<Boolean> isAbsentFromStore(Agent node) {
+    InstanceName key = NodeRecord.keyOf(node);
+    Read up = Read.key(key.servingKey()).keysOnly();
+    Read down = Read.key(key.standbyKey()).keysOnly();
+    return registry
+        .store()
+        .transactions()
+        .read(root(), Consistency.LINEARIZABLE, up, down)
+        .map(found -> !found.one(up).exists() && !found.one(down).exists());
+  }
+
+  private Requester root() {
+    return registry.store().root().withTimeout(ConsulApi.TIMEOUT_NS);
+  }
+}

@@ -1,0 +1,76 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.registry.web.MemoryBudget;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The notes of heartbeats that have not changed the status of their check. A note may have the time
+ * in it, and storing each would wake all watchers. So, as in Consul, the reads below {@code agent}
+ * show it at once, and it is stored after five minutes.
+ *
+ * <p>Only the member that has got the heartbeat knows the note, in the cache of its budget. Any
+ * thread.
+ */
+public final class RecentNotes {
+
+  private static final long STORE_AFTER_MS = TimeUnit.MINUTES.toMillis(5);
+  private static final int ENTRY_BYTES = 512;
+
+  private record Key(InstanceName holder, String checkId) {}
+
+  /**
+   * A note, which counts for as long as the stored check stays the same.
+   *
+   * @param sinceUnixMs when a note first differed from the stored one
+   */
+  private record Note(HealthCheck stored, String text, long sinceUnixMs) {}
+
+  private final MemoryBudget budget;
+
+  public RecentNotes(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
+  /** Keeps the note of a heartbeat, and returns whether it is to be stored now. */
+  boolean offer(CatalogueView view, InstanceName holder, String checkId, String note, long unixMs) {
+    HealthCheck stored = checkOf(view, holder, checkId);
+    if (stored == null) {
+      return false;
+    }
+    Note last = find(holder, stored);
+    if (last == null && note.equals(stored.reason())) {
+      return false;
+    }
+    String text = stored.with(stored.state(), note).reason(); // cut to the length that is stored
+    long sinceMs = last == null || last.text.equals(stored.reason()) ? unixMs : last.sinceUnixMs;
+    int chars = holder.id().length() + checkId.length() + text.length() + stored.reason().length();
+    budget
+        .cache()
+        .put(new Key(holder, checkId), new Note(stored, text, sinceMs), ENTRY_BYTES + 2L * chars);
+    return !text.equals(stored.reason()) && unixMs - sinceMs >= STORE_AFTER_MS;
+  }
+
+  /** Returns a check of an instance or a node with its newest note. */
+  CheckEntry newest(CatalogueView view, InstanceName holder, CheckEntry check) {
+    HealthCheck stored = checkOf(view, holder, check.id());
+    Note note = stored == null ? null : find(holder, stored);
+    return note == null
+        ? check
+        : new CheckEntry(check.id(), check.label(), check.state(), note.text, check.type());
+  }
+
+  private static @Nullable HealthCheck checkOf(CatalogueView view, InstanceName holder, String id) {
+    Instance instance = view.instance(holder);
+    return instance == null ? null : instance.check(id);
+  }
+
+  private @Nullable Note find(InstanceName holder, HealthCheck stored) {
+    Object cached = budget.cache().get(new Key(holder, stored.id()));
+    return cached instanceof Note note && note.stored.equals(stored) ? note : null;
+  }
+}

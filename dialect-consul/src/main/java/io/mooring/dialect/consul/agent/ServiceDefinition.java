@@ -1,0 +1,197 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.Draft;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.agent.ConsulDetails.Node;
+import io.mooring.dialect.consul.agent.ConsulDetails.TaggedAddress;
+import io.mooring.dialect.consul.agent.ConsulDetails.Weights;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.ConsulSettings;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A service as a client sends it. What Mooring cannot do is refused, never ignored.
+ *
+ * @param endpoint its URL in the catalogue
+ * @param metadata those that were sent, and its tags and weight for other protocols
+ */
+public record ServiceDefinition(
+    ConsulDetails details,
+    String endpoint,
+    Map<String, String> metadata,
+    List<CheckDefinition> checks) {
+
+  static final int MAX_PORT = 65_535;
+  private static final int MAX_WEIGHT = 65_535;
+  private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::", "[::]");
+
+  /** What a registration does with the stored checks that it does not name. */
+  public enum OtherChecks {
+    KEEP,
+    REMOVE
+  }
+
+  /** Reads the body of {@code agent/service/register}; the node's address is the caller's. */
+  public static ServiceDefinition ofAgent(Fields body, Node node) {
+    String name = body.text("Name");
+    String id = body.text("ID", name);
+    List<Fields> sent = checksOf(body);
+    List<CheckDefinition> checks = new ArrayList<>();
+    for (Fields check : sent) {
+      String number = sent.size() > 1 ? ":" + (checks.size() + 1) : "";
+      String checkId = check.text("CheckID", "service:" + id + number);
+      checks.add(CheckDefinition.ofAgent(check, checkId, node.address()));
+    }
+    return of(body, name, node, checks);
+  }
+
+  /** Reads the field {@code Service} of {@code catalog/register}. */
+  public static ServiceDefinition ofCatalog(
+      Fields service, Node node, List<CheckDefinition> checks) {
+    return of(service, service.text("Service"), node, checks);
+  }
+
+  /** Both fields may be there, and some clients send an empty object for no check. */
+  public static List<Fields> checksOf(Fields body) {
+    return Stream.concat(Stream.of(body.object("Check")), body.objects("Checks").stream())
+        .filter(check -> !check.isEmpty())
+        .toList();
+  }
+
+  private static ServiceDefinition of(
+      Fields service, String name, Node node, List<CheckDefinition> checks) {
+    String id = service.text("ID", name);
+    String address = service.text("Address");
+    int longestName = Math.max(name.length(), id.length() + node.name().length());
+    if (name.isEmpty() || longestName > ConsulLimits.NAME_CHARS) {
+      throw Exchange.invalid(
+          "Missing service name, or a name or an id of more than "
+              + ConsulLimits.NAME_CHARS
+              + " characters");
+    }
+    if (WILDCARD_ADDRESSES.contains(address)) {
+      throw Exchange.invalid("Invalid service address");
+    }
+    refuseUnsupported(service);
+
+    List<String> tags = service.texts("Tags");
+    Weights weights = weightsOf(service);
+    Map<String, String> metadata = JsonFields.textMap(service, "Meta");
+    List<String> addedMeta = addForOtherProtocols(metadata, tags, weights);
+    Map<String, CheckLabel> labels = new HashMap<>();
+    checks.forEach(check -> labels.put(check.id(), check.label()));
+    boolean tagOverride = service.isTrue("EnableTagOverride");
+    ConsulDetails details =
+        new ConsulDetails(
+            node,
+            name,
+            id,
+            address,
+            TaggedAddress.allOf(service.object("TaggedAddresses")),
+            tags,
+            weights,
+            tagOverride,
+            addedMeta,
+            labels,
+            "",
+            "");
+
+    String scheme = "true".equals(metadata.get("secure")) ? "https" : "http"; // as Spring has it
+    String hostOfNode = node.address().isEmpty() ? node.name() : node.address();
+    String host = address.isEmpty() ? hostOfNode : address;
+    String endpoint = Endpoint.url(scheme, host, JsonFields.count(service, "Port", MAX_PORT));
+    if (endpoint == null) {
+      throw Exchange.invalid("Invalid service address: it must be a host name or an IP address");
+    }
+    return new ServiceDefinition(details, endpoint, metadata, checks);
+  }
+
+  /** It goes by values, since clients send every field that they know, with its zero. */
+  private static void refuseUnsupported(Fields service) {
+    if (!Set.of("", "typical").contains(service.text("Kind"))
+        || service.isSet("Proxy")
+        || service.isSet("Connect")
+        || service.object("Connect").has("SidecarService")) {
+      throw Exchange.invalid("Mooring has no service mesh: leave out Kind, Proxy and Connect");
+    }
+    if (service.isSet("SocketPath") || service.isSet("Ports")) {
+      throw Exchange.invalid(
+          "A service has one Address and one Port here: no SocketPath, no Ports");
+    }
+  }
+
+  private static @Nullable Weights weightsOf(Fields service) {
+    if (!service.isSet("Weights")) {
+      return null;
+    }
+    Fields weights = service.object("Weights");
+    int passing = JsonFields.count(weights, "Passing", MAX_WEIGHT);
+    if (passing < 1) {
+      throw Exchange.invalid("Invalid Weights: Passing must be greater than 0");
+    }
+    return new Weights(passing, JsonFields.count(weights, "Warning", MAX_WEIGHT));
+  }
+
+  /** Other protocols find tags and weights in the metadata. Returns the keys that it has added. */
+  private static List<String> addForOtherProtocols(
+      Map<String, String> metadata, List<String> tags, @Nullable Weights weights) {
+    List<String> added = new ArrayList<>();
+    if (!tags.isEmpty() && !metadata.containsKey("tags")) {
+      metadata.put("tags", String.join(",", tags));
+      added.add("tags");
+    }
+    if (weights != null && !metadata.containsKey("weight")) {
+      metadata.put("weight", Integer.toString(weights.passing()));
+      added.add("weight");
+    }
+    return added;
+  }
+
+  List<HealthCheck> healthChecks() {
+    return checks.stream().map(CheckDefinition::check).toList();
+  }
+
+  /**
+   * Returns what is to be stored. As in Consul, maintenance outlasts a registration.
+   *
+   * @param earlier what Consul's routes have stored under the name; null for nothing
+   */
+  public Draft toDraft(InstanceName name, @Nullable Draft earlier, OtherChecks otherChecks) {
+    Draft draft = Draft.of(name, ConsulSettings.DIALECT, List.of(endpoint), metadata);
+    if (earlier == null) {
+      checks.forEach(check -> check.addTo(draft, null));
+      return details.writeTo(draft);
+    }
+    if (otherChecks == OtherChecks.KEEP) {
+      earlier.checks().forEach(draft::put);
+    }
+    checks.forEach(check -> check.addTo(draft, earlier.check(check.id())));
+    ConsulDetails stored = ConsulDetails.of(earlier);
+    return details
+        .withLabels(stored.withLabels(details.labels()).labels())
+        .withMaintenance(stored.maintenance())
+        .writeTo(draft);
+  }
+
+  /**
+   * Like {@link #toDraft}, for an id that had another service's name and keeps its checks. The keys
+   * of TTL checks have gone with the old name, so their time starts again.
+   */
+  Draft toDraftAfterRename(InstanceName name, Draft renamed, OtherChecks otherChecks) {
+    Draft draft = toDraft(name, renamed, otherChecks);
+    draft.checks().stream().filter(check -> check.leaseId() != 0).forEach(draft::renew);
+    return draft;
+  }
+}

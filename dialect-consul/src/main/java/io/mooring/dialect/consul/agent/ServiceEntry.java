@@ -1,0 +1,306 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.catalogue.Control;
+import io.mooring.catalogue.Endpoint;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Status;
+import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import io.mooring.dialect.consul.agent.ConsulDetails.TaggedAddress;
+import io.mooring.dialect.consul.agent.ConsulDetails.Weights;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * An instance of any protocol as Consul's readers see it, and its shapes in JSON. No list or map of
+ * a service is null, since some clients cannot read one.
+ *
+ * @param checks without those of the node. An instance of another protocol that has none gets one,
+ *     which carries its status
+ * @param index the revision at which it was last written, which stands for all of its indexes
+ */
+public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> checks, long index) {
+
+  /** Spring recognizes maintenance by the name of its check, and Go's client by this prefix. */
+  private static final String MAINTENANCE_PREFIX = "_service_maintenance:";
+
+  private static final String MAINTENANCE_NAME = "Service Maintenance Mode";
+
+  /** The fields of a service that {@link #toCatalogJson} has with the prefix {@code Service}. */
+  private static final List<String> FLATTENED =
+      List.of("Kind", "ID", "Tags", "Address", "Port", "Meta", "Weights", "EnableTagOverride");
+
+  /** Its shapes have every field, for the selectors of filters. */
+  public static final ServiceEntry SAMPLE =
+      new ServiceEntry(
+          NodeEntry.implied("", "", "", 0),
+          Service.NONE.withTaggedAddresses(Map.of("", new TaggedAddress("", 0))),
+          List.of(passingCheck(Service.NONE)),
+          0);
+
+  public record Service(
+      String id,
+      String name,
+      String address,
+      int port,
+      Map<String, TaggedAddress> taggedAddresses,
+      List<String> tags,
+      Map<String, String> meta,
+      Weights weights,
+      boolean tagOverride) {
+
+    /** The service of a check that belongs to a node. */
+    static final Service NONE =
+        new Service("", "", "", 0, Map.of(), List.of(), Map.of(), Weights.DEFAULT, false);
+
+    Service withTaggedAddresses(Map<String, TaggedAddress> other) {
+      return new Service(id, name, address, port, other, tags, meta, weights, tagOverride);
+    }
+
+    /**
+     * Adds the tagged addresses that an agent derives from an IP address, unless they were sent.
+     */
+    private Service asAgentHasIt() {
+      Map<String, TaggedAddress> all = new TreeMap<>(taggedAddresses);
+      NodeEntry.tagsOfFamily(address)
+          .forEach(tag -> all.putIfAbsent(tag, new TaggedAddress(address, port)));
+      return withTaggedAddresses(all);
+    }
+
+    Service withWeights(Weights other) {
+      return new Service(id, name, address, port, taggedAddresses, tags, meta, other, tagOverride);
+    }
+  }
+
+  // From the catalogue.
+
+  /** Converts an instance, with the weights that it has registered or that an operator has set. */
+  public static ServiceEntry of(Named named, Reading reading, String datacenter) {
+    Instance instance = named.instance();
+    String drainReason = reading.drainReason(instance);
+    if (ConsulDetails.isConsuls(instance)) {
+      return ofConsul(named, reading, datacenter, drainReason);
+    }
+    return ofOtherProtocol(named, datacenter, drainReason);
+  }
+
+  private static ServiceEntry ofConsul(
+      Named named, Reading reading, String datacenter, String drainReason) {
+    Instance instance = named.instance();
+    ConsulDetails details = ConsulDetails.of(instance);
+    Map<String, String> meta = new TreeMap<>(instance.metadata());
+    details.addedMeta().forEach(meta::remove);
+    Service service =
+        new Service(
+            details.id(),
+            details.name(),
+            details.address(),
+            instance.webEndpoint().port(),
+            details.taggedAddresses(),
+            details.tags(),
+            meta,
+            weightsOf(instance, details),
+            details.tagOverride());
+    List<CheckEntry> checks = new ArrayList<>();
+    if (instance.status() == Status.DRAINED) {
+      String reason = drainReason.isEmpty() ? details.maintenance() : drainReason;
+      checks.add(maintenanceCheck(service, reason));
+    }
+    for (HealthCheck check : instance.checks()) {
+      if (!NodeEffects.isMirror(check)) {
+        checks.add(checkOf(check, details.labelOf(check.id()), service));
+      }
+    }
+    if (instance.checks().isEmpty() && !isUpOrDrained(instance)) {
+      checks.add(statusCheck(instance, service)); // its key was written directly
+    }
+    ConsulDetails.Node own = details.node();
+    Instance stored =
+        NodeRecord.find(reading.view(), new Agent(named.service().namespace(), own.name()));
+    NodeEntry node =
+        stored == null
+            ? NodeEntry.implied(own.name(), own.address(), datacenter, instance.modRevision())
+            : NodeEntry.of(stored, own.address(), datacenter);
+    Service shown = node.hasAgent() ? service.asAgentHasIt() : service;
+    return new ServiceEntry(node, shown, checks, instance.modRevision());
+  }
+
+  private static Weights weightsOf(Instance instance, ConsulDetails details) {
+    Weights registered = Objects.requireNonNullElse(details.weights(), Weights.DEFAULT);
+    Control control = instance.control();
+    if (control == null || control.weight() == 0) {
+      return registered;
+    }
+    return new Weights(control.weight(), registered.warning());
+  }
+
+  /** Its host is its node. The checks of a stored node hold only for Consul's own instances. */
+  private static ServiceEntry ofOtherProtocol(Named named, String datacenter, String drainReason) {
+    Instance instance = named.instance();
+    String name = named.service().name();
+    Endpoint endpoint = instance.webEndpoint();
+    String host = endpoint.host();
+    Map<String, String> meta = new TreeMap<>(instance.metadata());
+    if (endpoint.scheme().equals("https")) {
+      meta.put("secure", "true");
+    }
+    List<String> tags =
+        Stream.of(meta.getOrDefault("tags", "").split(",")).filter(tag -> !tag.isEmpty()).toList();
+    // An id must be unique on its node, and Eureka's is the host unless a client sends one.
+    String id = instance.id().equals(host) ? name + ":" + host : instance.id();
+    Weights weights = new Weights(instance.weight(), 1);
+    Service service =
+        new Service(id, name, host, endpoint.port(), Map.of(), tags, meta, weights, false);
+    List<CheckEntry> checks = new ArrayList<>();
+    if (instance.status() == Status.DRAINED) {
+      checks.add(maintenanceCheck(service, drainReason));
+    }
+    checks.add(statusCheck(instance, service));
+    long index = instance.modRevision();
+    return new ServiceEntry(
+        NodeEntry.implied(host, host, datacenter, index), service, checks, index);
+  }
+
+  private static CheckEntry checkOf(HealthCheck check, CheckLabel label, Service service) {
+    String name = label.name().isEmpty() ? defaultCheckName(service) : label.name();
+    return CheckEntry.of(check, new CheckLabel(name, label.notes()));
+  }
+
+  private static String defaultCheckName(Service service) {
+    return "Service '" + service.name() + "' check";
+  }
+
+  private static boolean isUpOrDrained(Instance instance) {
+    return instance.status() == Status.UP || instance.status() == Status.DRAINED;
+  }
+
+  /** Consul has no status beside the checks, so one of them carries it. */
+  private static CheckEntry statusCheck(Instance instance, Service service) {
+    CheckEntry passing = passingCheck(service);
+    return isUpOrDrained(instance)
+        ? passing
+        : new CheckEntry(
+            passing.id(), passing.label(), State.CRITICAL, instance.status().name(), "");
+  }
+
+  private static CheckEntry passingCheck(Service service) {
+    CheckLabel label = new CheckLabel(defaultCheckName(service), "");
+    return new CheckEntry("service:" + service.id(), label, State.PASSING, "", "");
+  }
+
+  private static CheckEntry maintenanceCheck(Service service, String reason) {
+    return new CheckEntry(
+        MAINTENANCE_PREFIX + service.id(),
+        new CheckLabel(MAINTENANCE_NAME, reason),
+        State.CRITICAL,
+        "",
+        CheckEntry.MAINTENANCE_TYPE);
+  }
+
+  // Questions.
+
+  /** Returns the worst state of its checks and those of its node. */
+  public State state() {
+    return worst(withChecksOfNode().map(CheckEntry::state).toList());
+  }
+
+  private Stream<CheckEntry> withChecksOfNode() {
+    return Stream.concat(node.checks().stream(), checks.stream());
+  }
+
+  static State worst(Collection<State> states) {
+    if (states.contains(State.CRITICAL)) {
+      return State.CRITICAL;
+    }
+    return states.contains(State.WARNING) ? State.WARNING : State.PASSING;
+  }
+
+  boolean isInMaintenance() {
+    return withChecksOfNode().anyMatch(CheckEntry::isMaintenance);
+  }
+
+  public boolean hasCheck(String id) {
+    return (node.hasAgent() && id.equals(NodeEntry.AGENT_CHECK))
+        || checks.stream().anyMatch(check -> check.id().equals(id));
+  }
+
+  public boolean hasTag(String tag) {
+    return service.tags().stream().anyMatch(tag::equalsIgnoreCase);
+  }
+
+  public ServiceEntry withWeight(int passing) {
+    Weights weights = new Weights(passing, service.weights().warning());
+    return new ServiceEntry(node, service.withWeights(weights), checks, index);
+  }
+
+  ServiceEntry withChecks(UnaryOperator<CheckEntry> change) {
+    return new ServiceEntry(node, service, checks.stream().map(change).toList(), index);
+  }
+
+  // Shapes.
+
+  /** Returns an element of {@code health/service}. */
+  public JsonObject toHealthJson() {
+    JsonArray all = new JsonArray(Stream.concat(node.allChecksJson(), checksJson()).toList());
+    return JsonObject.of("Node", node.toJson(), "Service", serviceJson(), "Checks", all);
+  }
+
+  /** Returns an element of {@code catalog/service}: the node and the service in one object. */
+  public JsonObject toCatalogJson() {
+    JsonObject json = node.toJson();
+    json.put("NodeMeta", json.remove("Meta")).put("ServiceName", service.name());
+    json.put("CreateIndex", index).put("ModifyIndex", index);
+    JsonObject nested = serviceJson();
+    FLATTENED.forEach(field -> json.put("Service" + field, nested.getValue(field)));
+    if (!service.taggedAddresses().isEmpty()) {
+      json.put("ServiceTaggedAddresses", TaggedAddress.toJson(service.taggedAddresses()));
+    }
+    return json;
+  }
+
+  public JsonObject serviceJson() {
+    JsonObject json =
+        new JsonObject()
+            .put("Kind", "")
+            .put("ID", service.id())
+            .put("Service", service.name())
+            .put("Tags", new JsonArray(service.tags()))
+            .put("Address", service.address())
+            .put("Meta", new JsonObject(new TreeMap<>(service.meta())))
+            .put("Port", service.port())
+            .put("EnableTagOverride", service.tagOverride())
+            .put("CreateIndex", index)
+            .put("ModifyIndex", index)
+            .put("Weights", service.weights().toJson());
+    if (!service.taggedAddresses().isEmpty()) {
+      json.put("TaggedAddresses", TaggedAddress.toJson(service.taggedAddresses()));
+    }
+    return json;
+  }
+
+  public Stream<JsonObject> checksJson() {
+    return checks.stream().map(check -> check.toJson(node.name(), service, index));
+  }
+
+  /**
+   * Like {@link #checksJson}, with a passing check for an instance that has none. Traefik's watch
+   * of {@code health/state} notices a further instance only by that.
+   */
+  public Stream<JsonObject> atLeastOneCheckJson() {
+    return checks.isEmpty()
+        ? Stream.of(passingCheck(service).toJson(node.name(), service, index))
+        : checksJson();
+  }
+}

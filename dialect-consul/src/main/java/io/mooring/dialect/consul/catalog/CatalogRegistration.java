@@ -1,0 +1,139 @@
+package io.mooring.dialect.consul.catalog;
+
+import io.mooring.catalogue.Draft;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.CheckDefinition;
+import io.mooring.dialect.consul.agent.ConsulDetails;
+import io.mooring.dialect.consul.agent.NodeRecord;
+import io.mooring.dialect.consul.agent.ServiceDefinition;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of {@code catalog/register}: a node, perhaps one service, and checks of the node or of
+ * any of its services. A method throws if the part that it reads is malformed.
+ */
+public record CatalogRegistration(Fields body) {
+
+  /** The {@code ServiceID} of a check of the node. */
+  private static final String NO_SERVICE = "";
+
+  public CatalogRegistration {
+    if (!body.isSet("Node")) {
+      throw Exchange.invalid("Must provide node");
+    }
+    if (!body.isSet("Address") && !body.isTrue("SkipNodeUpdate")) {
+      throw Exchange.invalid("Must provide address if SkipNodeUpdate is not set");
+    }
+    if (body.isSet("ID") && !JsonFields.isUuid(body.text("ID").toLowerCase(Locale.ROOT))) {
+      throw Exchange.invalid("Bad node ID: it must be a UUID");
+    }
+    for (Fields check : ServiceDefinition.checksOf(body)) {
+      String node = check.text("Node", body.text("Node"));
+      if (!node.equals(body.text("Node"))) {
+        throw Exchange.invalid(
+            "check node \"%s\" does not match node \"%s\"".formatted(node, body.text("Node")));
+      }
+    }
+  }
+
+  public String node() {
+    return body.text("Node");
+  }
+
+  /** Returns whether a node that exists stays as it is, apart from its checks. */
+  boolean skipsNodeUpdate() {
+    return body.isTrue("SkipNodeUpdate");
+  }
+
+  /** Returns whether it says more about the node than an instance's own value can hold. */
+  boolean needsRecord() {
+    return !nodeChecks().isEmpty()
+        || body.isSet("NodeMeta")
+        || (!body.isSet("Service") && checksOfOtherServices().isEmpty());
+  }
+
+  /**
+   * Returns the service with its checks; null if there is none.
+   *
+   * @param storedAddress that of the node as it is; empty for a new node
+   */
+  public @Nullable ServiceDefinition service(String storedAddress) {
+    if (!body.isSet("Service")) {
+      return null;
+    }
+    ConsulDetails.Node node = new ConsulDetails.Node(node(), address(storedAddress));
+    return ServiceDefinition.ofCatalog(body.object("Service"), node, checksOf(serviceId()));
+  }
+
+  private String address(String storedAddress) {
+    return skipsNodeUpdate() && !storedAddress.isEmpty() ? storedAddress : body.text("Address");
+  }
+
+  private String serviceId() {
+    Fields service = body.object("Service");
+    return service.text("ID", service.text("Service"));
+  }
+
+  public List<CheckDefinition> nodeChecks() {
+    return checksOf(NO_SERVICE);
+  }
+
+  /** Returns the checks of the services that the node must have already, by their ids. */
+  Map<String, List<CheckDefinition>> checksOfOtherServices() {
+    Map<String, List<CheckDefinition>> byService = new LinkedHashMap<>();
+    for (Fields check : ServiceDefinition.checksOf(body)) {
+      String id = check.text("ServiceID");
+      if (!id.equals(NO_SERVICE) && !id.equals(serviceId())) {
+        byService.computeIfAbsent(id, this::checksOf);
+      }
+    }
+    return byService;
+  }
+
+  private List<CheckDefinition> checksOf(String serviceId) {
+    return ServiceDefinition.checksOf(body).stream()
+        .filter(check -> check.text("ServiceID").equals(serviceId))
+        .map(CheckDefinition::ofCatalog)
+        .toList();
+  }
+
+  /**
+   * Returns the node that is to be stored.
+   *
+   * @param impliedAddress that of a node which exists without a record; otherwise empty
+   * @param isCallers whether it is the caller's own node
+   */
+  public Draft toDraft(
+      Agent agent, @Nullable Draft earlier, String impliedAddress, boolean isCallers) {
+    Draft node;
+    if (skipsNodeUpdate() && earlier != null) {
+      node = earlier;
+    } else if (skipsNodeUpdate() && !impliedAddress.isEmpty()) {
+      node = NodeRecord.draft(agent, impliedAddress, Map.of(), null);
+      NodeRecord.of(node).setHasAgent();
+    } else {
+      Map<String, String> meta = JsonFields.textMap(body, "NodeMeta");
+      node = NodeRecord.draft(agent, body.text("Address"), meta, earlier);
+      NodeRecord.of(node)
+          .setInCatalog(body.text("ID"), JsonFields.textMap(body, "TaggedAddresses"));
+      if (!body.isSet("Service") && checksOfOtherServices().isEmpty()) {
+        NodeRecord.of(node).setPermanent();
+      }
+    }
+    if (isCallers) {
+      NodeRecord.of(node).setHasAgent();
+    }
+    NodeRecord.of(node).setIdleSince(0);
+    for (CheckDefinition check : nodeChecks()) {
+      NodeRecord.withCheck(node, check);
+    }
+    return node;
+  }
+}

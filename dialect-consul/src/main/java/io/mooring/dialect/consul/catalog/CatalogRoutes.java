@@ -1,0 +1,425 @@
+package io.mooring.dialect.consul.catalog;
+
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.Encodings;
+import io.mooring.dialect.FoldedNames;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.NodeEntry;
+import io.mooring.dialect.consul.agent.NodeRecord;
+import io.mooring.dialect.consul.agent.ServiceEntry;
+import io.mooring.dialect.consul.http.Answer;
+import io.mooring.dialect.consul.http.BlockingQueries;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.Filter;
+import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.http.JsonParts;
+import io.mooring.dialect.consul.http.ReadMode;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.MemoryBudget;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads below {@code catalog} and {@code health}, which see the instances of all protocols.
+ *
+ * <p>Names match in any case, so one service of Consul is a list of the catalogue's services. A
+ * long reply is put together from the cached encodings of single services.
+ */
+public final class CatalogRoutes {
+
+  /** A read in the default mode waits so long for the leader, and then takes the local state. */
+  private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final String ANY_STATE = "any";
+  private static final Set<String> STATES = Set.of(ANY_STATE, "passing", "warning", "critical");
+
+  /** What all loops of a member share. */
+  public static final class Caches {
+    private final FoldedNames names = new FoldedNames();
+
+    /** What a service adds to a reply, as {@link JsonParts} takes it. */
+    private final Encodings<byte[]> parts;
+
+    public Caches(MemoryBudget budget) {
+      this.parts = new Encodings<>(budget, part -> part.length);
+    }
+  }
+
+  /** The key of a cached part. */
+  private record Part(String selector, String service) {}
+
+  /** The version of a cached part, which also shows the nodes of its instances. */
+  private record PartVersion(RegistryAccess.Version ofServices, long nodesRevision) {
+    static PartVersion of(Reading reading, List<Service> services) {
+      Namespace namespace = services.get(0).fullName().namespace();
+      return new PartVersion(reading.versionOf(services), revisionOfNodes(reading, namespace));
+    }
+  }
+
+  /** Makes the elements of a list from an entry. */
+  private interface Shape {
+    Stream<JsonObject> of(ServiceEntry entry);
+  }
+
+  private static final Shape HEALTH = entry -> Stream.of(entry.toHealthJson());
+  private static final Shape CATALOG = entry -> Stream.of(entry.toCatalogJson());
+  private static final Shape CHECKS = ServiceEntry::checksJson;
+  private static final Shape SERVICE = entry -> Stream.of(entry.serviceJson());
+
+  private final RegistryAccess registry;
+  private final DialectLoop loop;
+  private final IndexedReads indexed;
+  private final Caches caches;
+  private final JsonParts json;
+
+  public CatalogRoutes(
+      RegistryAccess registry,
+      DialectLoop loop,
+      IndexedReads indexed,
+      Caches caches,
+      JsonParts json) {
+    this.registry = registry;
+    this.loop = loop;
+    this.indexed = indexed;
+    this.caches = caches;
+    this.json = json;
+  }
+
+  public void addTo(ConsulApi api) {
+    api.add("GET", "health/service/", call -> oneService(call, HEALTH));
+    api.add("GET", "catalog/service/", call -> oneService(call, CATALOG));
+    api.add("GET", "health/checks/", call -> oneService(call, CHECKS));
+    api.add("GET", "health/state/", this::checksInState);
+    api.add("GET", "catalog/services", this::serviceNames);
+    api.add("GET", "catalog/nodes", this::nodes);
+    api.add("GET", "catalog/node/", call -> servicesOfNode(call, this::asMap, null));
+    api.add(
+        "GET",
+        "catalog/node-services/",
+        call -> servicesOfNode(call, this::asList, JsonObject.of("Node", null, "Services", null)));
+    api.add("GET", "health/node/", this::checksOfNode);
+  }
+
+  // Services.
+
+  private Future<HttpReply> oneService(Call call, Shape ofRoute) {
+    String name = RegistryAccess.segment(call.requiredRest("service name"));
+    Shape shape = selected(call, ofRoute);
+    Namespace namespace = call.namespace();
+    Part key = new Part(call.selector(), name);
+    return serve(
+        call,
+        reading -> {
+          List<Service> services = caches.names.named(reading.view(), namespace, name);
+          long revision = reading.view().revision();
+          if (services.isEmpty()) {
+            // All that is known of such a service is that it has no instance now.
+            return Future.succeededFuture(
+                new Answer(JsonParts.array(List.of()), revision, revision));
+          }
+          long ofInstances =
+              Math.max(
+                  services.stream().mapToLong(Service::revision).max().orElseThrow(),
+                  caches.names.lastDeparture(reading.view(), namespace, name));
+          long index = Math.max(ofInstances, revisionOfNodes(reading, namespace));
+          Supplier<byte[]> encode = () -> encode(entries(reading, services, call), shape);
+          return caches
+              .parts
+              .get(loop, key, PartVersion.of(reading, services), encode)
+              .map(part -> new Answer(JsonParts.array(List.of(part)), index, revision));
+        });
+  }
+
+  /** Returns a revision that rises with each change of a stored node of a namespace. */
+  private static long revisionOfNodes(Reading reading, Namespace namespace) {
+    Service nodes = reading.view().service(ServiceName.nodesOf(namespace));
+    return nodes == null ? reading.view().nodes().revision() : nodes.revision();
+  }
+
+  private Future<HttpReply> checksInState(Call call) {
+    String state = call.requiredRest("check state");
+    if (!STATES.contains(state)) {
+      throw Exchange.invalid("the state must be any, passing, warning or critical");
+    }
+    Shape checks = selected(call, ServiceEntry::atLeastOneCheckJson);
+    Predicate<JsonObject> filter = filterOf(call, CHECKS);
+    Predicate<JsonObject> inState =
+        check -> state.equals(ANY_STATE) || state.equals(check.getString("Status"));
+    Shape shape = entry -> checks.of(entry).filter(inState);
+    return serveAllServices(
+        call,
+        (reading, all) -> {
+          Stream<JsonObject> ofNodes =
+              storedNodes(reading, call)
+                  .filter(node -> node.hasMeta(call.all("node-meta")))
+                  .flatMap(NodeEntry::registeredChecksJson);
+          List<byte[]> parts = new ArrayList<>();
+          parts.add(json.elements(ofNodes.filter(inState.and(filter))));
+          parts.addAll(parts(call, reading, all, (name, entries) -> encode(entries, shape)));
+          return JsonParts.array(parts);
+        });
+  }
+
+  private Future<HttpReply> serviceNames(Call call) {
+    Shape shape = selected(call, CATALOG);
+    PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, shape);
+    return serveAllServices(
+        call, (reading, all) -> JsonParts.object(parts(call, reading, all, encoder)));
+  }
+
+  /** Returns a field with the tags of all selected instances; nothing if none is selected. */
+  private byte[] encodeNameAndTags(String name, Stream<ServiceEntry> entries, Shape shape) {
+    Set<String> tags = new TreeSet<>();
+    boolean anySelected = false;
+    for (Iterator<ServiceEntry> all = entries.iterator(); all.hasNext(); ) {
+      ServiceEntry entry = all.next();
+      if (shape.of(entry).findAny().isPresent()) {
+        anySelected = true;
+        tags.addAll(entry.service().tags());
+      }
+    }
+    String decodedName = name.replace("%2F", "/").replace("%25", "%");
+    return anySelected ? json.oneField(decodedName, List.copyOf(tags)) : new byte[0];
+  }
+
+  // Nodes. One without a record exists by its instances.
+
+  private Future<HttpReply> nodes(Call call) {
+    Predicate<JsonObject> filter = filterOf(call, entry -> Stream.of(entry.node().toJson()));
+    return serveAllServices(
+        call,
+        (reading, all) -> {
+          Map<String, Supplier<NodeEntry>> byName = new TreeMap<>();
+          for (Instance stored : NodeRecord.allOf(reading.view(), call.namespace())) {
+            if (reading.selection().has(stored)) {
+              byName.put(NodeRecord.nameOf(stored), () -> entryOf(stored, call));
+            }
+          }
+          listed(reading, all, call)
+              .forEach(one -> byName.putIfAbsent(one.node(), () -> nodeOf(one, reading, call)));
+          Stream<JsonObject> nodes =
+              byName.values().stream()
+                  .map(Supplier::get)
+                  .filter(node -> node.hasMeta(call.all("node-meta")))
+                  .map(NodeEntry::toJson);
+          return JsonParts.array(List.of(json.elements(nodes.filter(filter))));
+        });
+  }
+
+  private static Stream<NodeEntry> storedNodes(Reading reading, Call call) {
+    Iterable<Instance> all = NodeRecord.allOf(reading.view(), call.namespace());
+    return StreamSupport.stream(all.spliterator(), false)
+        .filter(reading.selection()::has)
+        .map(stored -> entryOf(stored, call));
+  }
+
+  private static NodeEntry entryOf(Instance storedNode, Call call) {
+    return NodeEntry.of(storedNode, "", call.settings().datacenter());
+  }
+
+  private static NodeEntry nodeOf(ListedInstance one, Reading reading, Call call) {
+    return one.toEntry(reading, call.settings().datacenter()).node();
+  }
+
+  /** An unknown node is 200, as in Consul, where each route has its own body for it. */
+  private Future<HttpReply> servicesOfNode(
+      Call call, Function<Stream<JsonObject>, HttpReply> collect, @Nullable JsonObject ifUnknown) {
+    Shape shape = selected(call, SERVICE);
+    return serveNode(
+        call,
+        HttpReply.json(200, ifUnknown),
+        (node, entries) ->
+            JsonParts.object(
+                json.oneField("Node", node.toJson()),
+                "Services",
+                collect.apply(entries.flatMap(shape::of))));
+  }
+
+  private HttpReply asMap(Stream<JsonObject> services) {
+    return JsonParts.object(List.of(json.fieldsBy("ID", services)));
+  }
+
+  private HttpReply asList(Stream<JsonObject> services) {
+    return JsonParts.array(List.of(json.elements(services)));
+  }
+
+  private Future<HttpReply> checksOfNode(Call call) {
+    Predicate<JsonObject> filter = filterOf(call, CHECKS);
+    Shape ofServices = selected(call, CHECKS);
+    return serveNode(
+        call,
+        JsonParts.array(List.of()),
+        (node, entries) -> {
+          byte[] ofNode = json.elements(node.allChecksJson().filter(filter));
+          return JsonParts.array(List.of(ofNode, encode(entries, ofServices)));
+        });
+  }
+
+  private Future<HttpReply> serveNode(
+      Call call, HttpReply unknown, BiFunction<NodeEntry, Stream<ServiceEntry>, HttpReply> query) {
+    String name = call.requiredRest("node name");
+    return serveAllServices(
+        call,
+        (reading, all) -> {
+          List<ListedInstance> onNode =
+              listed(reading, all, call).filter(one -> one.node().equals(name)).toList();
+          NodeEntry node = findNode(call, reading, onNode);
+          return node == null ? unknown : query.apply(node, entriesOf(reading, onNode, call));
+        });
+  }
+
+  private static @Nullable NodeEntry findNode(
+      Call call, Reading reading, List<ListedInstance> onNode) {
+    Instance stored = NodeRecord.find(reading.view(), new Agent(call.namespace(), call.rest()));
+    if (stored != null && reading.selection().has(stored)) {
+      return entryOf(stored, call);
+    }
+    if (!onNode.isEmpty()) {
+      return nodeOf(onNode.get(0), reading, call);
+    }
+    return call.namesOwnNode() ? NodeEntry.ofCaller(call, reading) : null;
+  }
+
+  // What the routes share.
+
+  /** Encodes what one service adds to a reply. */
+  private interface PartEncoder {
+    byte[] encode(String serviceName, Stream<ServiceEntry> entries);
+  }
+
+  /** Returns a part for each service. Only those that have changed are encoded again. */
+  private List<byte[]> parts(
+      Call call, Reading reading, Collection<List<Service>> all, PartEncoder encoder) {
+    String selector = call.selector();
+    List<byte[]> parts = new ArrayList<>();
+    for (List<Service> services : all) {
+      String name = services.get(0).name();
+      Supplier<byte[]> encode = () -> encoder.encode(name, entries(reading, services, call));
+      parts.add(
+          caches.parts.get(new Part(selector, name), PartVersion.of(reading, services), encode));
+    }
+    return parts;
+  }
+
+  /** Serves a query off the loop. Any change may alter it, so its index is the revision. */
+  private Future<HttpReply> serveAllServices(
+      Call call, BiFunction<Reading, Collection<List<Service>>, HttpReply> query) {
+    Namespace namespace = call.namespace();
+    return serve(
+        call,
+        reading ->
+            loop.offLoop(
+                () -> {
+                  Collection<List<Service>> all =
+                      caches.names.in(reading.view(), namespace).values();
+                  long revision = reading.view().revision();
+                  return new Answer(query.apply(reading, all), revision, revision);
+                }));
+  }
+
+  private Future<HttpReply> serve(Call call, Function<Reading, Future<Answer>> query) {
+    return read(call)
+        .compose(
+            reading -> {
+              Supplier<Future<Reading>> reread = rereader(call, reading);
+              // A node without a service or a record exists only for its own callers.
+              String user = reading.permissions() + (call.namesOwnNode() ? " at home" : "");
+              BlockingQueries.Source source =
+                  indexed.ofCatalogue(() -> reread.get().compose(query));
+              return query
+                  .apply(reading)
+                  .compose(first -> indexed.reply(call, user, first, source));
+            });
+  }
+
+  /** Returns how a query reads while it waits. That does not keep the first view on the heap. */
+  private Supplier<Future<Reading>> rereader(Call call, Reading first) {
+    if (call.mode() == ReadMode.CONSISTENT) {
+      return () -> registry.read(call.renewedRequester(), Consistency.LINEARIZABLE);
+    }
+    Supplier<Reading> refresher = registry.refresher(first);
+    return () -> Future.succeededFuture(refresher.get());
+  }
+
+  private Future<Reading> read(Call call) {
+    Requester requester = call.requester();
+    if (call.mode() == ReadMode.CONSISTENT) {
+      indexed.requireLeader(call);
+      return registry.read(requester, Consistency.LINEARIZABLE);
+    }
+    if (call.mode() == ReadMode.STALE || registry.leaderId() == 0) {
+      return registry.read(requester, Consistency.LOCAL);
+    }
+    return registry
+        .read(requester.withTimeout(LEADER_WAIT_NS), Consistency.LINEARIZABLE)
+        .recover(cause -> registry.read(requester, Consistency.LOCAL));
+  }
+
+  private static Stream<ListedInstance> listed(
+      Reading reading, Collection<List<Service>> all, Call call) {
+    String datacenter = call.settings().datacenter();
+    return all.stream()
+        .flatMap(services -> ListedInstance.allOf(services, reading, datacenter).stream());
+  }
+
+  /** Returns the entries of the services that have one name. */
+  private static Stream<ServiceEntry> entries(Reading reading, List<Service> services, Call call) {
+    String datacenter = call.settings().datacenter();
+    return entriesOf(reading, ListedInstance.allOf(services, reading, datacenter), call);
+  }
+
+  private static Stream<ServiceEntry> entriesOf(
+      Reading reading, List<ListedInstance> listed, Call call) {
+    return listed.stream().map(one -> one.toEntry(reading, call.settings().datacenter()));
+  }
+
+  /** Narrows a shape down by the parameters of a request. It refuses a bad one at once. */
+  private static Shape selected(Call call, Shape shape) {
+    Predicate<JsonObject> filter = filterOf(call, shape);
+    boolean onlyPassing = call.isTrue("passing");
+    List<String> tags = call.all("tag").stream().filter(tag -> !tag.isEmpty()).toList();
+    List<String> nodeMeta = call.all("node-meta");
+    return entry -> {
+      boolean healthy = !onlyPassing || entry.state() == State.PASSING;
+      boolean tagged = tags.stream().allMatch(entry::hasTag);
+      boolean wanted = healthy && tagged && entry.node().hasMeta(nodeMeta);
+      return wanted ? shape.of(entry).filter(filter) : Stream.empty();
+    };
+  }
+
+  private static Predicate<JsonObject> filterOf(Call call, Shape shape) {
+    JsonObject sample = shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
+    return Filter.parse(call.text("filter"), sample);
+  }
+
+  private byte[] encode(Stream<ServiceEntry> entries, Shape shape) {
+    return json.elements(entries.flatMap(shape::of));
+  }
+}

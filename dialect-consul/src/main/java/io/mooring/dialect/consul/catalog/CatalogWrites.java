@@ -1,0 +1,296 @@
+package io.mooring.dialect.consul.catalog;
+
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.InstanceAccess;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Named;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.consul.agent.AgentIndex;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.agent.AgentWrites;
+import io.mooring.dialect.consul.agent.CheckDefinition;
+import io.mooring.dialect.consul.agent.ConsulDetails;
+import io.mooring.dialect.consul.agent.NodeRecord;
+import io.mooring.dialect.consul.agent.NodeWrites;
+import io.mooring.dialect.consul.agent.ServiceDefinition;
+import io.mooring.dialect.consul.agent.ServiceDefinition.OtherChecks;
+import io.mooring.dialect.consul.agent.ServiceEntry;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The writes below {@code catalog}, which name any node. What readers see on a node can be removed
+ * here, whatever its protocol, or else the request is refused. As in Consul, removing what is not
+ * there succeeds. Confined to its loop.
+ */
+public final class CatalogWrites {
+
+  private static final HttpReply DONE = HttpReply.json(200, true);
+
+  private final InstanceAccess instances;
+  private final DialectLoop loop;
+  private final AgentIndex index;
+  private final AgentWrites agentWrites;
+  private final NodeWrites nodeWrites;
+
+  public CatalogWrites(
+      RegistryAccess registry,
+      DialectLoop loop,
+      AgentIndex index,
+      AgentWrites agentWrites,
+      NodeWrites nodeWrites) {
+    this.instances = registry.instances();
+    this.loop = loop;
+    this.index = index;
+    this.agentWrites = agentWrites;
+    this.nodeWrites = nodeWrites;
+  }
+
+  public void addTo(ConsulApi api) {
+    api.add("PUT", "catalog/register", this::register).body(ConsulLimits.DEFINITION_BYTES);
+    api.add("PUT", "catalog/deregister", this::deregister).body(ConsulLimits.DEFINITION_BYTES);
+  }
+
+  private Future<HttpReply> register(Call call) {
+    Fields body = call.body();
+    call.requireInScope(body.object("Service"));
+    CatalogRegistration sent = new CatalogRegistration(body);
+    return index
+        .requireWriteOfAnyInstance(call)
+        .compose(allowed -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(reading -> new Registration(call, reading, sent).write())
+        .map(DONE);
+  }
+
+  /** It checks all that it can before its first write, since its keys are written one by one. */
+  private final class Registration {
+    private final Call call;
+    private final Reading reading;
+    private final CatalogRegistration sent;
+    private final Agent agent;
+
+    Registration(Call call, Reading reading, CatalogRegistration sent) {
+      this.call = call;
+      this.reading = reading;
+      this.sent = sent;
+      this.agent = new Agent(call.namespace(), sent.node());
+    }
+
+    Future<?> write() {
+      ServiceDefinition service = sent.service(presentAddress());
+      Map<InstanceName, List<CheckDefinition>> otherChecks = new LinkedHashMap<>();
+      List<Future<?>> permissions = new ArrayList<>();
+      sent.checksOfOtherServices()
+          .forEach(
+              (id, checks) -> permissions.add(owner(id).map(it -> otherChecks.put(it, checks))));
+      if (service != null) {
+        InstanceName name = service.details().nameIn(agent.namespace());
+        permissions.add(instances.requireWrite(call.requester(), name));
+      }
+      return Future.all(permissions)
+          .compose(allowed -> writeNode())
+          .compose(
+              done ->
+                  service == null
+                      ? Future.succeededFuture()
+                      : agentWrites.store(call, service, OtherChecks.KEEP).mapEmpty())
+          .compose(
+              done -> Future.all(otherChecks.entrySet().stream().map(this::addChecks).toList()));
+    }
+
+    /** Returns the address of the node; empty if it does not exist. */
+    private String presentAddress() {
+      Instance stored = NodeRecord.find(reading.view(), agent);
+      if (stored != null) {
+        return NodeRecord.of(stored).address();
+      }
+      return isCallers() ? call.exchange().caller() : index.table().addressOf(agent);
+    }
+
+    private boolean isCallers() {
+      return agent.node().equals(call.node());
+    }
+
+    private Future<InstanceName> owner(String serviceId) {
+      return index
+          .accessible(call, reading, index.table().find(agent, LocalId.ofService(serviceId)))
+          .compose(
+              found -> {
+                if (found.isEmpty()) {
+                  throw Exchange.invalid(
+                      "failed inserting check: Missing service registration on node \""
+                          + agent.node()
+                          + "\"");
+                }
+                return instances.requireWrite(call.requester(), found.get(0)).map(found.get(0));
+              });
+    }
+
+    /** The permission for a service is enough to register it, as long as its node is implied. */
+    private Future<?> writeNode() {
+      String address = presentAddress();
+      if (sent.skipsNodeUpdate() && !address.isEmpty() && sent.nodeChecks().isEmpty()) {
+        return Future.succeededFuture();
+      }
+      return index
+          .writable(call, List.of(NodeRecord.keyOf(agent)))
+          .compose(
+              writable -> {
+                if (writable.isEmpty() && !sent.needsRecord()) {
+                  return Future.succeededFuture();
+                }
+                return nodeWrites
+                    .register(
+                        call,
+                        agent,
+                        List.of(),
+                        earlier -> sent.toDraft(agent, earlier, address, isCallers()))
+                    .mapEmpty();
+              });
+    }
+
+    private Future<?> addChecks(Map.Entry<InstanceName, List<CheckDefinition>> checks) {
+      return instances.update(
+          call.requester(),
+          checks.getKey(),
+          own -> {
+            checks.getValue().forEach(check -> AgentWrites.withCheck(own, check));
+            return own;
+          });
+    }
+  }
+
+  private Future<HttpReply> deregister(Call call) {
+    Fields body = call.body();
+    if (!body.isSet("Node")) {
+      throw Exchange.invalid("Must provide node");
+    }
+    Agent agent = new Agent(call.namespace(), body.text("Node"));
+    String serviceId = body.text("ServiceID");
+    String checkId = body.text("CheckID");
+    return index
+        .requireWriteOfAnyInstance(call)
+        .compose(allowed -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(reading -> new Removal(call, reading, agent).of(serviceId, checkId))
+        .map(DONE);
+  }
+
+  private final class Removal {
+    private final Call call;
+    private final Reading reading;
+    private final Agent agent;
+
+    Removal(Call call, Reading reading, Agent agent) {
+      this.call = call;
+      this.reading = reading;
+      this.agent = agent;
+    }
+
+    /** Removes a service if one is named, or else a check, or else the node with its services. */
+    Future<?> of(String serviceId, String checkId) {
+      if (!serviceId.isEmpty()) {
+        return ofService(serviceId);
+      }
+      return checkId.isEmpty() ? ofNode() : ofCheck(checkId);
+    }
+
+    private Future<?> ofService(String id) {
+      List<InstanceName> own = index.table().find(agent, LocalId.ofService(id));
+      if (!own.isEmpty()) {
+        return removeOwn(own);
+      }
+      return removeOthers(entry -> entry.service().id().equals(id));
+    }
+
+    /** The instances of other protocols go first, since they may be refused. */
+    private Future<?> ofNode() {
+      boolean hasRecord = NodeRecord.find(reading.view(), agent) != null;
+      return removeOthers(any -> true)
+          .compose(done -> removeOwn(index.table().allOf(agent)))
+          .compose(done -> removeOwn(hasRecord ? List.of(NodeRecord.keyOf(agent)) : List.of()));
+    }
+
+    private Future<?> ofCheck(String id) {
+      List<InstanceName> holders = index.holders(reading, agent, LocalId.ofCheck(id));
+      if (!holders.isEmpty()) {
+        return forAccessible(holders, name -> agentWrites.removeCheck(call, agent, name, id));
+      }
+      return listed(entry -> entry.hasCheck(id))
+          .map(
+              found -> {
+                if (!found.isEmpty()) {
+                  throw Exchange.invalid(
+                      "This check only shows the status of its service; change or remove that");
+                }
+                return found;
+              });
+    }
+
+    private Future<?> removeOwn(List<InstanceName> names) {
+      return forAccessible(names, name -> instances.deregister(call.requester(), name));
+    }
+
+    private Future<?> forAccessible(
+        List<InstanceName> names, Function<InstanceName, Future<?>> write) {
+      return index
+          .accessible(call, reading, names)
+          .compose(accessible -> Future.all(accessible.stream().map(write).toList()));
+    }
+
+    private Future<?> removeOthers(Predicate<ServiceEntry> wanted) {
+      return listed(wanted)
+          .compose(
+              found ->
+                  Future.all(
+                      found.stream()
+                          .filter(named -> !ConsulDetails.isConsuls(named.instance()))
+                          .map(this::removeOther)
+                          .toList()));
+    }
+
+    private Future<?> removeOther(Named named) {
+      Instance atOwnKey = reading.view().instance(named.name());
+      if (!named.instance().equals(atOwnKey)) {
+        throw Exchange.invalid(
+            "This instance is a key that another framework has written; stop or drain it there");
+      }
+      return instances.deregister(call.requester(), named.name());
+    }
+
+    /** Finds instances as the caller sees them on the node. */
+    private Future<List<Named>> listed(Predicate<ServiceEntry> wanted) {
+      Namespace namespace = agent.namespace();
+      String datacenter = call.settings().datacenter();
+      return loop.offLoop(
+          () -> {
+            List<Named> found = new ArrayList<>();
+            for (Service service : reading.view().servicesOf(namespace)) {
+              for (Named named : reading.instances(List.of(service))) {
+                ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
+                if (entry.node().name().equals(agent.node()) && wanted.test(entry)) {
+                  found.add(named);
+                }
+              }
+            }
+            return found;
+          });
+    }
+  }
+}

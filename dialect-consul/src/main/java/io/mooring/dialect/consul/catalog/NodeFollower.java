@@ -1,0 +1,100 @@
+package io.mooring.dialect.consul.catalog;
+
+import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.NamespaceSet;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.ConsulDetails;
+import io.mooring.dialect.consul.agent.NodeEffects;
+import io.mooring.dialect.consul.agent.NodeRecord;
+import io.mooring.dialect.consul.agent.NodeWrites;
+import io.mooring.registry.leader.LeaderTask;
+import io.vertx.core.Future;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Keeps instances in line with the {@link NodeEffects} of their nodes where no request does: after
+ * a probe, the end of a TTL, a request that failed halfway, or a registration that crossed a change
+ * of its node. Each write is a change that it examines again, so the last one is right.
+ *
+ * <p>Without a stored node it reads nothing. Confined to its loop.
+ */
+public final class NodeFollower implements LeaderTask.Duty {
+
+  private final NodeWrites writes;
+  private final CatalogueCursor instanceCursor;
+  private final CatalogueCursor nodeCursor;
+  private NamespaceSet incomplete = NamespaceSet.EMPTY;
+
+  public NodeFollower(DialectLoop loop, NodeWrites writes) {
+    this.writes = writes;
+    this.instanceCursor = loop.cursor();
+    this.nodeCursor = instanceCursor.ofNodes();
+  }
+
+  @Override
+  public void start() {
+    instanceCursor.rewind();
+  }
+
+  @Override
+  public Future<?> tick() {
+    Suspects suspects = new Suspects();
+    CatalogueView view = instanceCursor.deliver(suspects);
+    nodeCursor.deliver(view, suspects);
+    if (!incomplete.equals(view.shares().incomplete())) {
+      incomplete = view.shares().incomplete();
+      suspects.reset(view); // the removal of a node that was left out is no change
+    }
+    suspects.instances.removeIf(name -> !mayBeAffected(view, name));
+    if (suspects.nodes.isEmpty() && suspects.instances.isEmpty()) {
+      return Future.succeededFuture();
+    }
+    return writes.applyEffects(suspects.nodes, suspects.instances).onFailure(cause -> start());
+  }
+
+  private static boolean mayBeAffected(CatalogueView view, InstanceName name) {
+    if (view.service(ServiceName.nodesOf(name.service().namespace())) != null) {
+      return true;
+    }
+    Instance instance = view.instance(name);
+    return instance != null && NodeEffects.isTakenOut(instance);
+  }
+
+  /** What may be out of line. */
+  private static final class Suspects implements CatalogueCursor.Follower {
+    private final Set<Agent> nodes = new HashSet<>();
+    private final Set<InstanceName> instances = new HashSet<>();
+
+    @Override
+    public void reset(CatalogueView view) {
+      for (Service service : view.servicesAndNodes()) {
+        for (Instance instance : service.allInstances()) {
+          if (service.fullName().ofNodes() || NodeEffects.isTakenOut(instance)) {
+            add(service.fullName(), instance);
+          }
+        }
+      }
+    }
+
+    @Override
+    public void changed(Change change) {
+      add(change.service(), change.instance());
+    }
+
+    private void add(ServiceName service, Instance instance) {
+      if (service.ofNodes()) {
+        nodes.add(new Agent(service.namespace(), NodeRecord.nameOf(instance)));
+      } else if (ConsulDetails.isConsuls(instance)) {
+        instances.add(new InstanceName(service, instance.id()));
+      }
+    }
+  }
+}

@@ -1,0 +1,310 @@
+package io.mooring.dialect.consul.http;
+
+import com.google.re2j.PatternSyntaxException;
+import io.mooring.api.error.EtcdException;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Parses the parameter {@code filter}.
+ *
+ * <pre>
+ * expression = term {"or" term}     term = factor {"and" factor}
+ * factor     = "not" factor | "(" expression ")" | match
+ * match      = selector ("==" | "!=" | ["not"] "contains" | ["not"] "matches") value
+ *            | value ["not"] "in" selector | selector "is" ["not"] "empty"
+ * </pre>
+ */
+public final class Filter {
+
+  private static final int MAX_DEPTH = 32;
+
+  /** Bounds the program of a regular expression, which repeats what is counted. */
+  private static final int MAX_REPEATS = 1_000;
+
+  private static final Set<String> MAPS =
+      Set.of("Meta", "ServiceMeta", "NodeMeta", "TaggedAddresses", "ServiceTaggedAddresses");
+
+  /**
+   * The fields of the mesh, with the values that they have for every service here. Answers leave
+   * them out, but filters that exclude proxies select them.
+   */
+  private static final JsonObject NO_MESH =
+      new JsonObject(
+          """
+          {"Connect": {"Native": false},
+           "Proxy": {"DestinationServiceName": "", "DestinationServiceID": "",
+                     "LocalServiceAddress": "", "LocalServicePort": 0, "Upstreams": [],
+                     "MeshGateway": {"Mode": ""}, "Expose": {"Checks": false, "Paths": []}}}
+          """);
+
+  private static final Pattern TOKEN =
+      Pattern.compile(
+          "\\s*+(==|!=|[()\\[\\].]|`[^`]*+`|\"(?:[^\"\\\\]++|\\\\.)*+\"|[\\w/-]++)\\s*+");
+  private static final Pattern COUNT = Pattern.compile("\\{(?:[0-9]*,)?([0-9]{1,9}),?}");
+
+  private final List<String> tokens = new ArrayList<>();
+  private final JsonObject sample;
+  private int next;
+
+  private Filter(String text, JsonObject sample) {
+    this.sample = sample;
+    Matcher token = TOKEN.matcher(text);
+    for (int at = 0; at < text.length(); at = token.end()) {
+      if (!token.region(at, text.length()).lookingAt()) {
+        throw refuse("unexpected character at " + (at + 1));
+      }
+      tokens.add(token.group(1));
+    }
+  }
+
+  /**
+   * Returns the test of elements; for a blank text one that all pass.
+   *
+   * @param sample an element with every field
+   * @throws EtcdException if the text is malformed, or selects a field that there is not
+   */
+  public static Predicate<JsonObject> parse(String text, JsonObject sample) {
+    if (text.isBlank()) {
+      return any -> true;
+    }
+    if (text.length() > ConsulLimits.FILTER_CHARS) {
+      throw refuse("it has more than " + ConsulLimits.FILTER_CHARS + " characters");
+    }
+    Filter parser = new Filter(text, sample);
+    Predicate<JsonObject> test = parser.expression(0);
+    if (parser.next < parser.tokens.size()) {
+      throw refuse("unexpected " + parser.take());
+    }
+    return test;
+  }
+
+  private static EtcdException refuse(String reason) {
+    return Exchange.invalid("Failed to create boolean expression evaluator: " + reason);
+  }
+
+  private String take() {
+    if (next == tokens.size()) {
+      throw refuse("it ends too early");
+    }
+    return tokens.get(next++);
+  }
+
+  private boolean accept(String token) {
+    if (next == tokens.size() || !tokens.get(next).equals(token)) {
+      return false;
+    }
+    next++;
+    return true;
+  }
+
+  private void expect(String token) {
+    if (!accept(token)) {
+      throw refuse("expected " + token);
+    }
+  }
+
+  private Predicate<JsonObject> expression(int depth) {
+    List<Predicate<JsonObject>> terms = new ArrayList<>();
+    do {
+      List<Predicate<JsonObject>> factors = new ArrayList<>();
+      do {
+        factors.add(factor(depth));
+      } while (accept("and"));
+      terms.add(json -> factors.stream().allMatch(factor -> factor.test(json)));
+    } while (accept("or"));
+    return json -> terms.stream().anyMatch(term -> term.test(json));
+  }
+
+  private Predicate<JsonObject> factor(int depth) {
+    if (depth > MAX_DEPTH) {
+      throw refuse("it is nested too deeply");
+    }
+    if (accept("not")) {
+      return factor(depth + 1).negate();
+    }
+    if (accept("(")) {
+      Predicate<JsonObject> inner = expression(depth + 1);
+      expect(")");
+      return inner;
+    }
+    return match();
+  }
+
+  private Predicate<JsonObject> match() {
+    List<String> left = path();
+    if (accept("is")) {
+      boolean negated = accept("not");
+      expect("empty");
+      return selecting(left, negatedIf(negated, Filter::isEmpty));
+    }
+    boolean negated = accept("not");
+    String operator = take();
+    List<String> right = path();
+    if (operator.equals("in")) {
+      String element = String.join(".", left);
+      return selecting(right, negatedIf(negated, found -> contains(found, element)));
+    }
+    if (negated && (operator.equals("==") || operator.equals("!="))) {
+      throw refuse("unknown operator " + operator);
+    }
+    return selecting(left, negatedIf(negated, comparison(operator, String.join(".", right))));
+  }
+
+  private static Predicate<Object> negatedIf(boolean negated, Predicate<Object> test) {
+    return negated ? test.negate() : test;
+  }
+
+  private static Predicate<Object> comparison(String operator, String value) {
+    return switch (operator) {
+      case "==" -> found -> isEqual(found, value);
+      case "!=" -> found -> !isEqual(found, value);
+      case "contains" -> found -> contains(found, value);
+      case "matches" -> {
+        com.google.re2j.Pattern pattern = compile(value);
+        yield found -> found instanceof String text && pattern.matcher(text).find();
+      }
+      default -> throw refuse("unknown operator " + operator);
+    };
+  }
+
+  private static com.google.re2j.Pattern compile(String expression) {
+    long repeats = 1;
+    for (Matcher count = COUNT.matcher(expression); count.find() && repeats <= MAX_REPEATS; ) {
+      repeats *= Math.max(1, Long.parseLong(count.group(1)));
+    }
+    if (repeats > MAX_REPEATS || expression.chars().filter(c -> c == '(').count() > MAX_DEPTH) {
+      throw refuse("the regular expression is too large");
+    }
+    try {
+      return com.google.re2j.Pattern.compile(expression);
+    } catch (PatternSyntaxException e) {
+      throw refuse(e.getDescription());
+    }
+  }
+
+  /** Reads a selector or a value, which only the operator tells apart. */
+  private List<String> path() {
+    List<String> path = new ArrayList<>(List.of(word()));
+    while (true) {
+      if (accept(".")) {
+        path.add(word());
+      } else if (accept("[")) {
+        path.add(word());
+        expect("]");
+      } else {
+        return path;
+      }
+    }
+  }
+
+  private String word() {
+    String token = take();
+    if (token.startsWith("`")) {
+      return token.substring(1, token.length() - 1);
+    }
+    if (token.startsWith("\"")) {
+      try {
+        return String.valueOf(Json.decodeValue(token));
+      } catch (DecodeException e) {
+        throw refuse("a malformed escape in " + token);
+      }
+    }
+    if (!token.matches("[\\w/-]+")) {
+      throw refuse("unexpected " + token);
+    }
+    return token;
+  }
+
+  /** Returns the test of elements that applies another to what a selector finds in them. */
+  private Predicate<JsonObject> selecting(List<String> selector, Predicate<Object> test) {
+    List<String> inMesh = inMesh(selector);
+    if (!inMesh.isEmpty() && isIn(NO_MESH, inMesh)) {
+      boolean matches = anyMatch(NO_MESH, inMesh, test);
+      return json -> matches;
+    }
+    if (!isIn(sample, selector)) {
+      throw refuse("Selector \"" + String.join(".", selector) + "\" is not valid");
+    }
+    return json -> anyMatch(json, selector, test);
+  }
+
+  /** Returns a selector from the service on, without a prefix; empty if it is of no service. */
+  private List<String> inMesh(List<String> selector) {
+    List<String> path = new ArrayList<>(selector);
+    if (sample.getValue("Service") instanceof JsonObject) {
+      return path.remove(0).equals("Service") ? path : List.of();
+    }
+    if (sample.containsKey("ServicePort") && path.get(0).startsWith("Service")) {
+      path.set(0, path.get(0).substring("Service".length()));
+      return path;
+    }
+    return sample.containsKey("Port") ? path : List.of();
+  }
+
+  /** A map has any key, and the shape of its values is that of the first. */
+  private static boolean isIn(JsonObject sample, List<String> selector) {
+    Object shape = sample;
+    String parent = "";
+    for (String field : selector) {
+      if (parent.equals("Upstreams") || parent.equals("Paths")) {
+        return true; // no service has one, so the fields of these lists match nothing
+      }
+      if (shape instanceof JsonArray list && !list.isEmpty()) {
+        shape = list.getValue(0);
+      }
+      if (shape instanceof JsonObject map && MAPS.contains(parent)) {
+        shape = map.isEmpty() ? "" : map.iterator().next().getValue();
+        parent = "";
+      } else if (shape instanceof JsonObject object && object.containsKey(field)) {
+        shape = object.getValue(field);
+        parent = field;
+      } else {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A path through a list matches if any element does. A missing key is an empty list. */
+  private static boolean anyMatch(Object value, List<String> path, Predicate<Object> test) {
+    if (path.isEmpty()) {
+      return test.test(value);
+    }
+    if (value instanceof JsonArray list) {
+      return list.stream().anyMatch(element -> anyMatch(element, path, test));
+    }
+    if (value instanceof JsonObject object && object.getValue(path.get(0)) != null) {
+      return anyMatch(object.getValue(path.get(0)), path.subList(1, path.size()), test);
+    }
+    return test.test(new JsonArray());
+  }
+
+  private static boolean isEqual(Object found, String value) {
+    return !(found instanceof JsonArray || found instanceof JsonObject)
+        && found.toString().equals(value);
+  }
+
+  private static boolean contains(Object found, String value) {
+    if (found instanceof JsonArray list) {
+      return list.contains(value);
+    }
+    if (found instanceof JsonObject map) {
+      return map.containsKey(value);
+    }
+    return found.toString().contains(value);
+  }
+
+  private static boolean isEmpty(Object found) {
+    return List.of("", new JsonArray(), new JsonObject()).contains(found);
+  }
+}

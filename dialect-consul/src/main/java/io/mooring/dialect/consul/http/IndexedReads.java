@@ -1,0 +1,248 @@
+package io.mooring.dialect.consul.http;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.store.KeyWatch;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.BlockingQueries.Source;
+import io.mooring.dialect.consul.http.BlockingQueries.Subscriber;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/**
+ * Finishes the reads that have an index: it takes {@code ?index} and {@code ?wait} from a request,
+ * connects {@link BlockingQueries} to the catalogue or the store, and adds Consul's headers.
+ * Confined to its loop.
+ */
+public final class IndexedReads {
+
+  private static final long DEFAULT_WAIT_NS = TimeUnit.MINUTES.toNanos(5);
+  private static final long MAX_WAIT_NS = TimeUnit.MINUTES.toNanos(10);
+
+  /** Up to this part is added to a wait at random, so that clients do not return together. */
+  private static final int JITTER_PART = 16;
+
+  /** Changes of the catalogue that follow each other faster are read together. */
+  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final RegistryAccess registry;
+  private final DialectLoop loop;
+  private final BlockingQueries blocking;
+  private final SplittableRandom jitter;
+
+  /** Wakes this loop only while the catalogue has a subscriber. */
+  private final CatalogueCursor cursor;
+
+  private final Set<Subscriber> catalogueSubscribers = new HashSet<>();
+
+  public IndexedReads(RegistryAccess registry, DialectLoop loop, AtomicInteger waitingOnAllLoops) {
+    this.registry = registry;
+    this.loop = loop;
+    this.blocking = new BlockingQueries(new ThisMember(), waitingOnAllLoops);
+    this.jitter = new SplittableRandom(loop.nowNs());
+    this.cursor = loop.cursor();
+    cursor.pause();
+    loop.onChange(cursor, GATHER_NS, this::onCatalogueChange);
+    loop.onStop(blocking::close);
+  }
+
+  /** Returns the source of a query that any change of the catalogue may alter. */
+  public Source ofCatalogue(Supplier<Future<Answer>> read) {
+    return new CatalogueSource(read);
+  }
+
+  /** Returns the source of a query whose result changes only together with some keys. */
+  public Source ofKeys(Keys watched, Supplier<Future<Answer>> read) {
+    return new KeySource(watched, read);
+  }
+
+  /**
+   * Throws if a request needs the leader, and this member has lost it. {@code consul lock} repeats
+   * a failed read several times before it stops its child, so each must fail at once.
+   */
+  public void requireLeader(Call call) {
+    if (call.mode() != ReadMode.STALE && blocking.hasLostLeader()) {
+      throw EtcdError.NO_LEADER.exception();
+    }
+  }
+
+  /**
+   * Replies with a first answer, unless the client has that already and wants to wait.
+   *
+   * @param user tells apart the callers who may see different results
+   */
+  public Future<HttpReply> reply(Call call, String user, Answer first, Source source) {
+    long index = call.clientIndex();
+    long waitNs = waitNs(call);
+    if (!blocking.mustWait(index, first)) {
+      return Future.succeededFuture(toReply(first));
+    }
+    // The keys that a source watches may depend on whether anything was found.
+    String topic = JsonArray.of(call.selector(), user, first.reply().status()).encode();
+    BlockingQueries.Waiter waiter =
+        blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
+    try {
+      call.exchange().retain(waiter.sharedReply());
+    } catch (EtcdException noMemory) {
+      waiter.cancel();
+      throw noMemory;
+    }
+    call.exchange().hold(waiter::cancel);
+    return waiter.answer().map(this::toReply);
+  }
+
+  private long waitNs(Call call) {
+    String wait = call.text("wait");
+    Long wantedNs = Fields.parseDurationNs(wait.isEmpty() ? "0s" : wait);
+    if (wantedNs == null) {
+      throw Exchange.invalid("Invalid wait time");
+    }
+    long waitNs = wantedNs <= 0 ? DEFAULT_WAIT_NS : Math.min(wantedNs, MAX_WAIT_NS);
+    return waitNs + jitter.nextLong(waitNs / JITTER_PART + 1);
+  }
+
+  /** Clients fail without these headers, also after 404, and spin on an index of 0. */
+  private HttpReply toReply(Answer answer) {
+    long leaderlessMs = TimeUnit.NANOSECONDS.toMillis(registry.leaderlessNs());
+    return answer
+        .toReply()
+        .with("X-Consul-Index", Long.toString(Math.max(1, answer.index())))
+        .with("X-Consul-KnownLeader", Boolean.toString(registry.leaderId() != 0))
+        .with("X-Consul-LastContact", Long.toString(leaderlessMs));
+  }
+
+  private void onCatalogueChange() {
+    long revision = registry.view().revision();
+    List.copyOf(catalogueSubscribers).forEach(subscriber -> subscriber.onChange(revision));
+  }
+
+  private final class ThisMember implements BlockingQueries.Member {
+
+    @Override
+    public long nowNs() {
+      return loop.nowNs();
+    }
+
+    @Override
+    public Runnable timer(long delayNs, Runnable task) {
+      return loop.timer(delayNs, task)::cancel;
+    }
+
+    @Override
+    public long revision() {
+      return registry.revision();
+    }
+
+    @Override
+    public long leaderlessNs() {
+      return registry.leaderlessNs();
+    }
+
+    @Override
+    public int maxWaiting() {
+      return registry.maxWaiting();
+    }
+  }
+
+  private final class CatalogueSource implements Source {
+    private final Supplier<Future<Answer>> read;
+
+    CatalogueSource(Supplier<Future<Answer>> read) {
+      this.read = read;
+    }
+
+    @Override
+    public Future<Answer> read() {
+      return read.get();
+    }
+
+    @Override
+    public boolean hasExactIndex() {
+      return false;
+    }
+
+    @Override
+    public boolean needsLeader() {
+      return false;
+    }
+
+    @Override
+    public Runnable subscribe(long afterRevision, Subscriber subscriber) {
+      catalogueSubscribers.add(subscriber);
+      cursor.resume();
+      long revision = registry.view().revision();
+      if (revision != afterRevision) {
+        loop.execute(() -> subscriber.onChange(revision));
+      }
+      return () -> {
+        catalogueSubscribers.remove(subscriber);
+        if (catalogueSubscribers.isEmpty()) {
+          cursor.pause();
+        }
+      };
+    }
+  }
+
+  private final class KeySource implements Source {
+    private final Keys watched;
+    private final Supplier<Future<Answer>> read;
+
+    KeySource(Keys watched, Supplier<Future<Answer>> read) {
+      this.watched = watched;
+      this.read = read;
+    }
+
+    @Override
+    public Future<Answer> read() {
+      return read.get();
+    }
+
+    @Override
+    public boolean hasExactIndex() {
+      return true;
+    }
+
+    @Override
+    public boolean needsLeader() {
+      return true;
+    }
+
+    /** It watches as root: each read checks the caller's permission. */
+    @Override
+    public Runnable subscribe(long afterRevision, Subscriber subscriber) {
+      KeyWatch.Listener listener =
+          new KeyWatch.Listener() {
+            @Override
+            public void onChanges(long revision, List<KeyWatch.Change> changes) {
+              long newest = changes.get(changes.size() - 1).revision();
+              loop.execute(() -> subscriber.onChange(newest));
+            }
+
+            @Override
+            public void onEnd() {
+              loop.execute(subscriber::onEnd);
+            }
+          };
+      StoreAccess store = registry.store();
+      Future<KeyWatch> opened =
+          store
+              .watch(store.root(), watched, afterRevision + 1, listener)
+              .onFailure(cause -> listener.onEnd());
+      return () -> opened.onSuccess(KeyWatch::close);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.mooring.dialect.consul.http;
+
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** How the dialect reads JSON: bodies as Consul does, and stored values without trusting them. */
+public final class JsonFields {
+
+  private static final Fields.Syntax BODY =
+      new Fields.Syntax(
+          Fields.Names.ANY_CASE_OR_UNDERSCORES, Fields.Types.STRICT, JsonFields::refusal);
+
+  private static final Pattern UUID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+
+  private JsonFields() {}
+
+  /** Returns whether a text is a UUID in lower case, as the ids of sessions and nodes are. */
+  public static boolean isUuid(String text) {
+    return UUID.matcher(text).matches();
+  }
+
+  public static Fields ofBody(JsonObject json) {
+    return new Fields(json, BODY);
+  }
+
+  /** Any client with the permission may have written the value, so a malformed field is absent. */
+  public static Fields stored(JsonObject json) {
+    return Fields.tolerant(json, Fields.Names.EXACT);
+  }
+
+  private static RuntimeException refusal(Fields.Fault fault) {
+    return Exchange.invalid(
+        switch (fault.kind()) {
+          case TYPE -> "Request decode failed: " + fault.text();
+          case DURATION -> "invalid duration: " + fault.text();
+          case MISSING, RANGE -> fault.text();
+        });
+  }
+
+  /** Returns a number from 0 to a maximum; 0 if it is absent. */
+  public static int count(Fields fields, String name, int max) {
+    return (int) fields.number(name, 0, max, 0);
+  }
+
+  /** Returns a map with exact keys. The texts of an array are joined, as in a header. */
+  public static Map<String, String> textMap(Fields fields, String name) {
+    Map<String, String> map = new TreeMap<>();
+    for (Map.Entry<String, Object> entry : fields.object(name).json()) {
+      if (entry.getValue() instanceof JsonArray several) {
+        map.put(
+            entry.getKey(),
+            several.stream().map(String::valueOf).collect(Collectors.joining(", ")));
+      } else {
+        map.put(entry.getKey(), Objects.toString(entry.getValue(), ""));
+      }
+    }
+    return map;
+  }
+}

@@ -1,0 +1,101 @@
+package io.mooring.dialect.consul.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.registry.web.EncodingBuffer;
+import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.MemoryBudget;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Encodes lists that grow with the catalogue, within the member's budget, and puts replies together
+ * from such parts without copying them. A part has any number of elements or fields with commas
+ * between them, and may be empty. Any thread.
+ */
+public final class JsonParts {
+
+  private static final byte[] COMMA = {','};
+  private static final byte[] OPEN_ARRAY = {'['};
+  private static final byte[] CLOSE_ARRAY = {']'};
+  private static final byte[] OPEN_OBJECT = {'{'};
+  private static final byte[] CLOSE_OBJECT = {'}'};
+
+  private final MemoryBudget budget;
+
+  public JsonParts(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
+  /** Encodes a part of an array. */
+  public byte[] elements(Stream<JsonObject> elements) {
+    return encode(elements.map(JsonObject::encode));
+  }
+
+  /** Encodes a part of an object that has elements by their ids. Of equal ids the first counts. */
+  public byte[] fieldsBy(String idField, Stream<JsonObject> elements) {
+    Set<String> ids = new HashSet<>();
+    return encode(
+        elements
+            .filter(element -> ids.add(element.getString(idField)))
+            .map(element -> field(element.getString(idField), element)));
+  }
+
+  /** Encodes a part of an object that has one field. */
+  public byte[] oneField(String name, Object value) {
+    return encode(Stream.of(field(name, value)));
+  }
+
+  private static String field(String name, Object value) {
+    return Json.encode(name) + ":" + Json.encode(value);
+  }
+
+  private byte[] encode(Stream<String> items) {
+    try (EncodingBuffer part = new EncodingBuffer(budget)) {
+      items.forEachOrdered(
+          item -> {
+            if (!part.isEmpty()) {
+              part.append(COMMA);
+            }
+            part.append(item.getBytes(UTF_8));
+          });
+      return part.toBytes();
+    }
+  }
+
+  public static HttpReply array(List<byte[]> parts) {
+    return join(OPEN_ARRAY, parts, CLOSE_ARRAY);
+  }
+
+  public static HttpReply object(List<byte[]> parts) {
+    return join(OPEN_OBJECT, parts, CLOSE_OBJECT);
+  }
+
+  /** Returns an object with the field of a part, and a last field whose value is a reply's body. */
+  public static HttpReply object(byte[] first, String lastName, HttpReply lastValue) {
+    List<byte[]> body = new ArrayList<>(List.of(OPEN_OBJECT, first, COMMA));
+    body.add((Json.encode(lastName) + ":").getBytes(UTF_8));
+    body.addAll(lastValue.body());
+    body.add(CLOSE_OBJECT);
+    return HttpReply.of(200, HttpReply.JSON, body);
+  }
+
+  private static HttpReply join(byte[] open, List<byte[]> parts, byte[] close) {
+    List<byte[]> body = new ArrayList<>(List.of(open));
+    for (byte[] part : parts) {
+      if (part.length > 0) {
+        if (body.size() > 1) {
+          body.add(COMMA);
+        }
+        body.add(part);
+      }
+    }
+    body.add(close);
+    return HttpReply.of(200, HttpReply.JSON, body);
+  }
+}

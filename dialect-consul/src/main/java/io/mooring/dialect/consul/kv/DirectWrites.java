@@ -1,0 +1,234 @@
+package io.mooring.dialect.consul.kv;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.KeyWatch;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.leader.LeaderTask;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises the indexes of the KV for writes through etcd's API, such as those of the console. It
+ * watches all values, and adds the {@link IndexMarks} that Consul's routes would have written. It
+ * tells the {@code OrphanCollector} of deletes through any API. Confined to its loop.
+ */
+public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
+
+  /** Removes the {@link OwnKeys} that deletes have left behind. */
+  public interface Orphans {
+    /** Looks at all keys, since deletes may have been missed. */
+    void scanAll();
+
+    void onAnchorDeleted();
+
+    void onValuesDeleted();
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
+
+  private static final int MAX_PENDING = 1_000;
+
+  /** A new leader looks at most so many revisions back for writes without a mark. */
+  private static final int MAX_REPLAYED = 10_000;
+
+  private static final String REVISION = "revision";
+
+  /** The puts, or else the deletes, of one revision in one directory. */
+  private record Write(long revision, String directory, boolean deleted) {}
+
+  private final DialectLoop loop;
+  private final RegistryAccess registry;
+  private final StoreAccess store;
+  private final Transactions transactions;
+  private final Orphans orphans;
+
+  /** Writes through any API, oldest first, that are not known to have their marks. */
+  private final Set<Write> pending = new LinkedHashSet<>();
+
+  private final List<KeyWatch> watches = new ArrayList<>();
+  private boolean onDuty;
+  private boolean marking;
+
+  /** Whether a watch has been told that it must wait. */
+  private boolean paused;
+
+  public DirectWrites(DialectLoop loop, RegistryAccess registry, Orphans orphans) {
+    this.loop = loop;
+    this.registry = registry;
+    this.store = registry.store();
+    this.transactions = store.transactions();
+    this.orphans = orphans;
+  }
+
+  @Override
+  public void start() {
+    onDuty = true;
+  }
+
+  /** Opens the watches if they have ended, and repeats a mark that has failed. */
+  @Override
+  public Future<?> tick() {
+    if (!watches.isEmpty()) {
+      markNext();
+      return Future.succeededFuture();
+    }
+    long oldest = Math.max(registry.compactRevision(), registry.revision() - MAX_REPLAYED);
+    return lastMarkedRevision()
+        .compose(marked -> watchValues(Math.max(marked, oldest) + 1))
+        .andThen(
+            opened -> {
+              if (opened.failed() || !onDuty) {
+                closeWatches();
+              } else {
+                orphans.scanAll();
+              }
+            });
+  }
+
+  @Override
+  public void stop() {
+    onDuty = false;
+    closeWatches();
+    pending.clear();
+  }
+
+  private Future<Long> lastMarkedRevision() {
+    Read last = Read.key(OwnKeys.LAST_DIRECT_WRITE);
+    return transactions
+        .read(store.root(), Consistency.LOCAL, last)
+        .map(found -> JsonFields.stored(found.one(last).json()).number(REVISION, 0));
+  }
+
+  private Future<?> watchValues(long fromRevision) {
+    return watch(OwnKeys.valuesOf(Namespace.DEFAULT), fromRevision)
+        .compose(opened -> watch(Namespace.DIRECTORY, fromRevision));
+  }
+
+  private Future<?> watch(String prefix, long fromRevision) {
+    return store.watch(store.root(), Keys.prefix(prefix), fromRevision, this).map(watches::add);
+  }
+
+  private void closeWatches() {
+    watches.forEach(KeyWatch::close);
+    watches.clear();
+  }
+
+  @Override
+  public boolean isFull() {
+    boolean full = pending.size() >= MAX_PENDING;
+    paused |= full;
+    return full;
+  }
+
+  @Override
+  public void onChanges(long revision, List<KeyWatch.Change> changes) {
+    for (KeyWatch.Change change : changes) {
+      if (OwnKeys.isValue(change.key())) {
+        String directory = OwnKeys.directoryOf(change.key());
+        pending.add(new Write(change.revision(), directory, change.deleted()));
+      } else if (change.key().equals(OwnKeys.anchorOf(Namespace.ofKey(change.key())))
+          && change.deleted()) {
+        orphans.onAnchorDeleted();
+      }
+    }
+    loop.execute(this::markNext);
+  }
+
+  @Override
+  public void onEnd() {
+    loop.execute(this::closeWatches);
+  }
+
+  private void markNext() {
+    if (marking || pending.isEmpty()) {
+      return;
+    }
+    marking = true;
+    Write write = pending.iterator().next();
+    needsMarks(write)
+        .compose(needed -> needed ? mark(write) : Future.succeededFuture())
+        .andThen(ended -> marking = false)
+        .onFailure(cause -> LOG.debug("a write of the KV has no mark yet", cause))
+        .onSuccess(marked -> onMarked(write));
+  }
+
+  private void onMarked(Write write) {
+    pending.remove(write);
+    if (write.deleted()) {
+      orphans.onValuesDeleted();
+    }
+    if (paused && pending.size() < MAX_PENDING) {
+      paused = false;
+      List.copyOf(watches).forEach(KeyWatch::resume);
+    }
+    loop.execute(this::markNext);
+  }
+
+  /**
+   * A put only has to raise {@link OwnKeys#LAST_WRITE}, and any later write of that does as well.
+   * So one read settles all the pending puts up to its revision.
+   */
+  private Future<Boolean> needsMarks(Write write) {
+    if (write.deleted()) {
+      return hasMarks(write).map(marked -> !marked);
+    }
+    Read lastWrite = Read.key(OwnKeys.LAST_WRITE);
+    return transactions
+        .read(store.root(), Consistency.LOCAL, lastWrite)
+        .compose(
+            found -> {
+              long markedRevision = found.one(lastWrite).modRevision();
+              pending.removeIf(other -> !other.deleted() && other.revision() <= markedRevision);
+              return markedRevision >= write.revision()
+                  ? Future.succeededFuture(false)
+                  : hasMarks(write).map(marked -> !marked);
+            });
+  }
+
+  /** Consul's routes write the marks in the same revision. After a compaction that is unknown. */
+  private Future<Boolean> hasMarks(Write write) {
+    Read lastWrite = Read.key(OwnKeys.LAST_WRITE).atRevision(write.revision());
+    return transactions
+        .read(store.root(), Consistency.LOCAL, lastWrite)
+        .map(found -> found.one(lastWrite).modRevision() == write.revision())
+        .recover(
+            cause ->
+                Transactions.isRefusal(cause, EtcdError.COMPACTED)
+                    ? Future.succeededFuture(false)
+                    : Future.failedFuture(cause));
+  }
+
+  private Future<?> mark(Write write) {
+    Transaction marks =
+        new Transaction()
+            .touch(OwnKeys.LAST_WRITE)
+            .put(OwnKeys.LAST_DIRECT_WRITE, JsonObject.of(REVISION, write.revision()).encode());
+    // A store that has been emptied meanwhile stays empty.
+    Transaction unlessEmptied = new Transaction();
+    Requester root = store.root();
+    if (write.deleted()) {
+      root = root.onReserve();
+      marks.nested(IndexMarks.forPastDeleteIn(write.directory()));
+      unlessEmptied.ifAbsent(Keys.key(OwnKeys.LAST_WRITE));
+    } else {
+      unlessEmptied.ifAbsent(Keys.prefix(write.directory()));
+    }
+    return transactions.commit(root, unlessEmptied.otherwise(marks));
+  }
+}

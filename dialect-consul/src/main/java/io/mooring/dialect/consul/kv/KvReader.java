@@ -1,0 +1,230 @@
+package io.mooring.dialect.consul.kv;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads values of the KV in pages, with their metas and their index. Confined to its loop. */
+final class KvReader {
+
+  private static final ByteString META = ByteString.copyFromUtf8(OwnKeys.META);
+  private static final ByteString ZERO_BYTE = ByteString.copyFrom(new byte[1]);
+  private static final Comparator<ByteString> KEY_ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
+  /** One key of the store, or all that begin with it. */
+  record Scope(String key, boolean isPrefix) {
+
+    Keys keys() {
+      return isPrefix ? Keys.prefix(key) : Keys.key(key);
+    }
+  }
+
+  /** What a read fetches of each value. */
+  enum Content {
+    KEYS,
+    KEYS_AND_VALUES
+  }
+
+  /**
+   * What to read.
+   *
+   * @param clientIndex that of the result which the client has; 0 for none
+   */
+  record Query(Scope scope, Content content, Consistency consistency, long clientIndex) {
+
+    Query withoutClientIndex() {
+      return new Query(scope, content, consistency, 0);
+    }
+  }
+
+  record Pair(StoredKey value, KvMeta meta) {}
+
+  private final RegistryAccess registry;
+  private final StoreAccess store;
+
+  KvReader(RegistryAccess registry) {
+    this.registry = registry;
+    this.store = registry.store();
+  }
+
+  Future<Listing<Pair>> list(Requester root, Query query) {
+    PageSize size = query.scope().isPrefix() ? PageSize.FIRST : new PageSize(1);
+    return size.read(
+            store.transactions(), (bounded, fitting) -> first(bounded, root, query, fitting))
+        .recover(
+            cause ->
+                query.clientIndex() != 0 && isUnknownRevision(cause)
+                    ? list(root, query.withoutClientIndex())
+                    : Future.failedFuture(cause));
+  }
+
+  private static boolean isUnknownRevision(Throwable cause) {
+    return cause instanceof EtcdException refusal
+        && (refusal.error() == EtcdError.COMPACTED || refusal.error() == EtcdError.FUTURE_REVISION);
+  }
+
+  private Future<Listing<Pair>> first(
+      Transactions transactions, Requester root, Query query, PageSize size) {
+    PageReads page = new PageReads(query.scope().keys(), query.content(), size, 0);
+    IndexReads index = new IndexReads(query, registry.compactRevision());
+    List<Read> reads = new ArrayList<>(List.of(page.values, page.metas));
+    reads.addAll(index.all());
+    return transactions
+        .read(root, query.consistency(), reads)
+        .map(
+            found ->
+                new Listing<>(
+                    page.toPage(found, found.revision()),
+                    found.count(page.values),
+                    index.indexIn(found, page.values),
+                    found.revision()));
+  }
+
+  /** The reads that decide the index of a scope; see {@link IndexMarks}. */
+  private static final class IndexReads {
+    private final IndexMarks marks;
+
+    /** Null for one key, which is its own newest. */
+    private final @Nullable Read newest;
+
+    /** The number of keys in the client's result; null if it has none. */
+    private final @Nullable Read clientsCount;
+
+    private final long clientIndex;
+
+    IndexReads(Query query, long compactRevision) {
+      Read keys = Read.of(query.scope().keys());
+      this.marks = new IndexMarks(query.scope().key());
+      this.newest = query.scope().isPrefix() ? keys.keysOnly().newest() : null;
+      this.clientIndex = query.clientIndex();
+      this.clientsCount =
+          clientIndex == 0
+              ? null
+              : keys.countOnly().atRevision(Math.max(clientIndex, compactRevision));
+    }
+
+    List<Read> all() {
+      List<Read> reads = new ArrayList<>(marks.reads());
+      if (newest != null) {
+        reads.add(newest);
+      }
+      if (clientsCount != null) {
+        reads.add(clientsCount);
+      }
+      return reads;
+    }
+
+    /**
+     * A delete through etcd's API gets its mark later. If the marks know of no change since the
+     * client's result, no key was put since, so fewer keys than then reveal such a delete.
+     */
+    long indexIn(ReadResult found, Read values) {
+      long marked = markedIndex(found, values);
+      boolean lacksDelete =
+          clientsCount != null
+              && marked <= clientIndex
+              && found.count(values) < found.count(clientsCount);
+      return lacksDelete ? found.revision() : marked;
+    }
+
+    private long markedIndex(ReadResult found, Read values) {
+      if (found.count(values) == 0) {
+        return marks.lastWrite(found);
+      }
+      if (newest == null) {
+        return found.one(values).modRevision();
+      }
+      return Math.max(found.one(newest).modRevision(), marks.lastDelete(found));
+    }
+  }
+
+  /** The reads of one page: the first values of a range, and the first metas of the same range. */
+  private final class PageReads {
+    private final Keys keys;
+    private final Content content;
+    private final PageSize size;
+    private final Read values;
+    private final Read metas;
+
+    /** Reads at a revision; for 0, at the newest. */
+    PageReads(Keys keys, Content content, PageSize size, long revision) {
+      this.keys = keys;
+      this.content = content;
+      this.size = size;
+      Read all = Read.of(keys).limit(size.keyCount()).atRevision(revision);
+      this.values = content == Content.KEYS ? all.keysOnly() : all;
+      ByteString metaEnd = keys.end().isEmpty() ? ByteString.EMPTY : META.concat(keys.end());
+      this.metas =
+          Read.of(new Keys(META.concat(keys.first()), metaEnd))
+              .limit(size.keyCount())
+              .atRevision(revision);
+    }
+
+    Page<Pair> toPage(ReadResult found, long revision) {
+      Map<ByteString, StoredKey> metasByKey = new HashMap<>();
+      found.all(metas).forEach(meta -> metasByKey.put(keyOfMeta(meta), meta));
+      ByteString last = lastCompleteKey(found);
+      List<Pair> pairs = new ArrayList<>();
+      for (StoredKey value : found.all(values)) {
+        if (last == null || KEY_ORDER.compare(value.keyBytes(), last) <= 0) {
+          pairs.add(new Pair(value, KvMeta.of(value, metasByKey.get(value.keyBytes()))));
+        }
+      }
+      if (last == null) {
+        return new Page<>(pairs, null);
+      }
+      Keys rest = new Keys(last.concat(ZERO_BYTE), keys.end());
+      return new Page<>(pairs, () -> readNext(rest, revision));
+    }
+
+    /**
+     * Returns the key up to which both reads are complete; null if they are for the whole range.
+     * The metas end first only where some have outlasted their values.
+     */
+    private @Nullable ByteString lastCompleteKey(ReadResult found) {
+      List<ByteString> ends = new ArrayList<>();
+      if (found.hasMore(values)) {
+        ends.add(found.all(values).get(size.keyCount() - 1).keyBytes());
+      }
+      if (found.hasMore(metas)) {
+        ends.add(keyOfMeta(found.all(metas).get(size.keyCount() - 1)));
+      }
+      return ends.stream().min(KEY_ORDER).orElse(null);
+    }
+
+    private Future<Page<Pair>> readNext(Keys rest, long revision) {
+      Requester root = store.root().withTimeout(ConsulApi.TIMEOUT_NS);
+      return size.next()
+          .read(
+              store.transactions(),
+              (bounded, fitting) -> {
+                PageReads page = new PageReads(rest, content, fitting, revision);
+                return bounded
+                    .read(root, Consistency.LOCAL, page.values, page.metas)
+                    .map(found -> page.toPage(found, revision));
+              });
+    }
+  }
+
+  private static ByteString keyOfMeta(StoredKey meta) {
+    return meta.keyBytes().substring(META.size());
+  }
+}

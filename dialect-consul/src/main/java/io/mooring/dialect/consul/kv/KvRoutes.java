@@ -1,0 +1,209 @@
+package io.mooring.dialect.consul.kv;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.Answer;
+import io.mooring.dialect.consul.http.BlockingQueries;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.dialect.consul.kv.KvReader.Content;
+import io.mooring.dialect.consul.kv.KvReader.Pair;
+import io.mooring.dialect.consul.kv.KvReader.Query;
+import io.mooring.dialect.consul.kv.KvReader.Scope;
+import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
+import java.math.BigInteger;
+import java.util.Base64;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The routes below {@code kv}. A caller needs the permission for the keys of the values. */
+public final class KvRoutes {
+
+  private final StoreAccess store;
+  private final IndexedReads indexed;
+  private final KvReader reader;
+  private final KvWriter writer;
+
+  public KvRoutes(RegistryAccess registry, IndexedReads indexed, KvWriter writer) {
+    this.store = registry.store();
+    this.indexed = indexed;
+    this.reader = new KvReader(registry);
+    this.writer = writer;
+  }
+
+  public void addTo(ConsulApi api) {
+    api.add("GET", "kv/", this::get);
+    api.add("PUT", "kv/", this::put).body(ConsulLimits.VALUE_BYTES);
+    api.add("DELETE", "kv/", this::delete);
+  }
+
+  /** Consul redirects a key with leading slashes to the same without them. */
+  private static Scope prefixOf(Call call) {
+    return new Scope(
+        OwnKeys.valuesOf(call.namespace()) + call.rest().replaceFirst("^/+", ""), true);
+  }
+
+  private static Scope keyOf(Call call) {
+    String key = prefixOf(call).key();
+    if (key.equals(OwnKeys.valuesOf(call.namespace()))) {
+      throw Exchange.invalid("Missing key name");
+    }
+    return new Scope(key, false);
+  }
+
+  // Reads.
+
+  private Future<HttpReply> get(Call call) {
+    Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
+    Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
+    Query query = new Query(scope, content, call.mode().ofStore(), call.clientIndex());
+    indexed.requireLeader(call);
+    return store
+        .user(call.requester())
+        .compose(
+            user ->
+                read(call.requester(), call, query)
+                    .compose(
+                        first -> indexed.reply(call, user, first, source(call, query, first))));
+  }
+
+  /** Spring waits for its prefixes in turn, so any write must end the wait for an unused one. */
+  private BlockingQueries.Source source(Call call, Query query, Answer first) {
+    boolean unusedPrefix = query.scope().isPrefix() && first.reply().status() == 404;
+    Keys watched = unusedPrefix ? Keys.key(OwnKeys.LAST_WRITE) : query.scope().keys();
+    // A topic reads for many clients, and notices a delete by its result.
+    return indexed.ofKeys(
+        watched, () -> read(call.renewedRequester(), call, query.withoutClientIndex()));
+  }
+
+  /** A page is encoded in the turn in which it is parsed, so that no queue holds parsed pages. */
+  private Future<Answer> read(Requester requester, Call call, Query query) {
+    return store
+        .requireRead(requester, query.scope().keys())
+        .compose(allowed -> reader.list(store.asRoot(requester), query))
+        .map(found -> encode(call, query.scope(), found));
+  }
+
+  private static Answer encode(Call call, Scope scope, Listing<Pair> found) {
+    String root = OwnKeys.valuesOf(call.namespace());
+    boolean listsAllNames = call.has("keys") && scope.key().equals(root);
+    if (found.keyCount() == 0 && !listsAllNames) {
+      return found.answer(HttpReply.empty(404));
+    }
+    if (call.has("keys")) {
+      String separator = call.text("separator");
+      Function<Pair, String> nameOf =
+          pair -> upToSeparator(pair.value().key(), scope, separator).substring(root.length());
+      return found.withPages(distinctNames(found.first(), nameOf, null)).asArray();
+    }
+    if (call.has("raw") && !scope.isPrefix()) {
+      byte[] value = found.first().items().get(0).value().value().toByteArray();
+      // A browser must not run a value as a page of this site.
+      return found.answer(
+          HttpReply.of(200, "text/plain", List.of(value))
+              .with("X-Content-Type-Options", "nosniff")
+              .with("Content-Security-Policy", "sandbox"));
+    }
+    return found.map(pairs -> pairs.stream().map(pair -> toJson(pair, root)).toList()).asArray();
+  }
+
+  /** Cuts a key after the first separator that follows the prefix. */
+  private static String upToSeparator(String key, Scope scope, String separator) {
+    int at = separator.isEmpty() ? -1 : key.indexOf(separator, scope.key().length());
+    return at < 0 ? key : key.substring(0, at + separator.length());
+  }
+
+  /** Keys with the same name follow each other, also from one page to the next. */
+  private static Page<String> distinctNames(
+      Page<Pair> page, Function<Pair, String> nameOf, @Nullable String previous) {
+    List<String> names =
+        page.items().stream()
+            .map(nameOf)
+            .filter(name -> !name.equals(previous))
+            .distinct()
+            .toList();
+    String last = names.isEmpty() ? previous : names.get(names.size() - 1);
+    return page.replace(names, next -> distinctNames(next, nameOf, last));
+  }
+
+  /** Returns a pair as Consul's readers get it, with its key below the root of its namespace. */
+  static JsonObject toJson(Pair pair, String root) {
+    byte[] value = pair.value().value().toByteArray();
+    JsonObject json =
+        new JsonObject()
+            .put("LockIndex", pair.meta().lockIndex())
+            .put("Key", pair.value().key().substring(root.length()))
+            .put("Flags", new BigInteger(Long.toUnsignedString(pair.meta().flags())))
+            .put("Value", value.length == 0 ? null : Base64.getEncoder().encodeToString(value));
+    if (pair.meta().isLocked()) {
+      json.put("Session", pair.meta().session());
+    }
+    return json.put("CreateIndex", pair.value().createRevision())
+        .put("ModifyIndex", pair.value().modRevision());
+  }
+
+  // Writes.
+
+  private Future<HttpReply> put(Call call) {
+    call.refuseTogether("cas", "acquire", "release");
+    Scope scope = keyOf(call);
+    ByteString value = ByteString.copyFrom(call.exchange().body().getBytes());
+    KvWriter.Put put = new KvWriter.Put(scope.key(), value, call.unsigned("flags"));
+    if (call.has("cas")) {
+      long index = call.unsigned("cas");
+      return write(call, scope, root -> writer.putIfIndex(root, put, index));
+    }
+    if (call.has("acquire")) {
+      String session = sessionId(call, "acquire");
+      return write(call, scope, root -> writer.acquire(root, put, session));
+    }
+    if (call.has("release")) {
+      String session = sessionId(call, "release");
+      return write(call, scope, root -> writer.release(root, put, session));
+    }
+    return write(call, scope, root -> writer.put(root, put));
+  }
+
+  private static String sessionId(Call call, String parameter) {
+    if (!JsonFields.isUuid(call.text(parameter))) {
+      throw Exchange.error(
+          Code.INTERNAL, "invalid session: ?" + parameter + " needs the id of one");
+    }
+    return call.text(parameter);
+  }
+
+  private Future<HttpReply> delete(Call call) {
+    call.refuseTogether("cas", "recurse");
+    if (call.has("recurse")) {
+      Scope prefix = prefixOf(call);
+      return write(call, prefix, root -> writer.deletePrefix(root, prefix.key()));
+    }
+    Scope scope = keyOf(call);
+    if (call.has("cas")) {
+      long index = call.unsigned("cas");
+      return write(call, scope, root -> writer.deleteIfIndex(root, scope.key(), index));
+    }
+    return write(call, scope, root -> writer.delete(root, scope.key()));
+  }
+
+  /** A condition that fails is 200 with {@code false}, as in Consul. */
+  private Future<HttpReply> write(
+      Call call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
+    indexed.requireLeader(call);
+    return store
+        .requireWrite(call.requester(), scope.keys())
+        .compose(allowed -> asRoot.apply(store.asRoot(call.requester())))
+        .map(done -> HttpReply.json(200, done));
+  }
+}

@@ -1,0 +1,433 @@
+package io.mooring.dialect.consul.kv;
+
+import com.google.protobuf.ByteString;
+import io.mooring.catalogue.store.Decision;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.dialect.consul.kv.KvReader.Pair;
+import io.mooring.dialect.consul.kv.TxnOperation.Verb;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns Consul's operations into one transaction of the store.
+ *
+ * <p>In Consul each operation sees those before it. The store tests all conditions first, and
+ * writes a key only once. So an attempt reads the keys, runs the operations on copies, and writes
+ * the differences on condition that no key has changed. A meta changes only with its value, so the
+ * condition on the value covers both.
+ *
+ * <p>No condition can tell that a tree has lost no key. But {@code get-tree} decides nothing, so it
+ * needs none: its result is made afterwards, from the tree at the revision before the write.
+ */
+final class KvTransaction {
+
+  private static final Comparator<String> KEY_ORDER =
+      Comparator.comparing(
+          ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
+
+  /** The store limits the sum of the steps of all levels of a transaction. */
+  private static final int DELETES_PER_STEP = 16;
+
+  /** An operation whose condition does not hold, by its position from 0. */
+  record Failure(int position, String reason) {}
+
+  /** What an operation returns. */
+  interface Result {
+
+    /**
+     * Returns its pairs.
+     *
+     * @param revision that of the write, which is the index of what it puts
+     * @param trees by their prefixes, as they were before the write
+     */
+    Stream<Pair> pairs(long revision, Map<String, List<Pair>> trees);
+  }
+
+  /**
+   * What an attempt has found. With a failure, nothing is written.
+   *
+   * @param trees those that it has read for {@code get-tree}, by their prefixes
+   */
+  record Outcome(
+      List<Result> results,
+      List<Failure> failures,
+      Map<String, List<Pair>> trees,
+      boolean writes) {}
+
+  private record KeyReads(Read value, Read meta) {}
+
+  private final List<TxnOperation> operations;
+  private final Map<String, KeyReads> keyReads = new HashMap<>();
+
+  /** By the position of their operation. */
+  private final Map<Integer, LockReads> lockReads = new TreeMap<>();
+
+  /** The number of keys in each tree that is to be deleted, by its prefix. */
+  private final Map<String, Read> treeCounts = new HashMap<>();
+
+  private final TreeReads treeReads;
+
+  KvTransaction(List<TxnOperation> operations) {
+    this.operations = operations;
+    this.treeReads = treeReadsAt(0);
+    Set<String> returned = new HashSet<>();
+    operations.stream()
+        .filter(one -> one.verb().returnsValue())
+        .forEach(one -> returned.add(one.key()));
+    for (int position = 0; position < operations.size(); position++) {
+      TxnOperation operation = operations.get(position);
+      String key = operation.key();
+      if (operation.verb() == Verb.DELETE_TREE) {
+        treeCounts.put(key, Read.prefix(key).countOnly());
+      } else if (operation.verb() != Verb.GET_TREE) {
+        Read value = returned.contains(key) ? Read.key(key) : Read.key(key).keysOnly();
+        keyReads.put(key, new KeyReads(value, Read.key(OwnKeys.meta(key))));
+      }
+      if (operation.verb() == Verb.LOCK) {
+        lockReads.put(position, new LockReads(key, operation.session()));
+      }
+    }
+  }
+
+  List<Read> reads() {
+    List<Read> reads = new ArrayList<>();
+    keyReads.values().forEach(key -> reads.addAll(List.of(key.value(), key.meta())));
+    lockReads.values().forEach(lock -> reads.addAll(lock.all()));
+    reads.addAll(treeCounts.values());
+    reads.addAll(treeReads.all());
+    return reads;
+  }
+
+  /** Returns the reads for {@code get-tree} at a revision; for 0, at the newest. */
+  TreeReads treeReadsAt(long revision) {
+    Stream<String> prefixes =
+        operations.stream().filter(one -> one.verb() == Verb.GET_TREE).map(TxnOperation::key);
+    return new TreeReads(prefixes.toList(), revision);
+  }
+
+  Decision<Outcome> decide(ReadResult found) {
+    return new Attempt(found).decide();
+  }
+
+  /** Reads whole trees, with their values and metas. */
+  static final class TreeReads {
+    private final Map<String, KeyReads> byPrefix = new HashMap<>();
+
+    private TreeReads(List<String> prefixes, long revision) {
+      for (String prefix : prefixes) {
+        Read values = Read.prefix(prefix).atRevision(revision);
+        Read metas = Read.prefix(OwnKeys.meta(prefix)).atRevision(revision);
+        byPrefix.put(prefix, new KeyReads(values, metas));
+      }
+    }
+
+    List<Read> all() {
+      return byPrefix.values().stream().flatMap(it -> Stream.of(it.value(), it.meta())).toList();
+    }
+
+    Map<String, List<Pair>> in(ReadResult found) {
+      Map<String, List<Pair>> trees = new HashMap<>();
+      byPrefix.forEach((prefix, reads) -> trees.put(prefix, pairsOf(reads, found)));
+      return trees;
+    }
+
+    private static List<Pair> pairsOf(KeyReads reads, ReadResult found) {
+      Map<String, StoredKey> metas = new HashMap<>();
+      found.all(reads.meta()).forEach(meta -> metas.put(meta.key(), meta));
+      return found.all(reads.value()).stream()
+          .map(value -> new Pair(value, KvMeta.of(value, metas.get(OwnKeys.meta(value.key())))))
+          .toList();
+    }
+  }
+
+  /** One key, as it was read and as the operations so far have left it. */
+  private static final class Copy {
+    private final StoredKey stored;
+    private final KvMeta storedMeta;
+    private boolean exists;
+    private ByteString value;
+    private KvMeta meta;
+
+    /** Whether it has a value that the transaction puts. */
+    private boolean written;
+
+    Copy(StoredKey stored, StoredKey storedMeta) {
+      this.stored = stored;
+      this.storedMeta = KvMeta.of(stored, storedMeta);
+      this.exists = stored.exists();
+      this.value = stored.value();
+      this.meta = this.storedMeta;
+    }
+
+    void put(TxnOperation operation, KvMeta lock) {
+      exists = true;
+      written = true;
+      value = operation.value();
+      meta = lock.withFlags(operation.flags());
+    }
+
+    void delete() {
+      exists = false;
+      written = false;
+      value = ByteString.EMPTY;
+      meta = KvMeta.NONE;
+    }
+
+    /** The index of an absent key is 0. No client knows the one that this transaction gives. */
+    boolean hasIndex(long index) {
+      return exists ? !written && stored.modRevision() == index : index == 0;
+    }
+
+    LongFunction<Pair> snapshot(boolean withValue) {
+      ByteString key = stored.keyBytes();
+      ByteString shown = withValue ? value : ByteString.EMPTY;
+      KvMeta metaNow = meta;
+      long created = stored.createRevision();
+      if (written) {
+        return revision ->
+            new Pair(
+                new StoredKey(key, shown, created == 0 ? revision : created, revision, 0), metaNow);
+      }
+      StoredKey unwritten =
+          exists
+              ? new StoredKey(key, shown, created, stored.modRevision(), 0)
+              : new StoredKey(key, shown, 0, 0, 0);
+      return revision -> new Pair(unwritten, metaNow);
+    }
+  }
+
+  private final class Attempt {
+    private final ReadResult found;
+    private final Map<String, Copy> copies = new TreeMap<>(KEY_ORDER);
+    private final List<String> deletedTrees = new ArrayList<>();
+    private final List<String> emptyTrees = new ArrayList<>();
+    private final Set<String> markedDirectories = new HashSet<>();
+    private final List<Result> results = new ArrayList<>();
+    private final List<Failure> failures = new ArrayList<>();
+
+    Attempt(ReadResult found) {
+      this.found = found;
+      keyReads.forEach(
+          (key, reads) ->
+              copies.put(key, new Copy(found.one(reads.value()), found.one(reads.meta()))));
+    }
+
+    Decision<Outcome> decide() {
+      refuseLocksInDelay();
+      if (failures.isEmpty()) {
+        for (int position = 0; position < operations.size(); position++) {
+          run(position, operations.get(position));
+        }
+      }
+      boolean changes =
+          !deletedTrees.isEmpty()
+              || copies.values().stream().anyMatch(copy -> copy.written || isDeleted(copy));
+      boolean writes = changes && failures.isEmpty();
+      Outcome outcome = new Outcome(results, failures, treeReads.in(found), writes);
+      return writes ? Decision.commit(toTransaction(), outcome) : Decision.done(outcome);
+    }
+
+    /** Consul tests the lock delays first, and then runs no operation. */
+    private void refuseLocksInDelay() {
+      lockReads.forEach(
+          (position, lock) -> {
+            if (!lock.isAvailable(found, KvMeta.NONE)) {
+              String name = operations.get(position).name();
+              failures.add(
+                  new Failure(position, "failed to lock key \"" + name + "\" due to lock delay"));
+            }
+          });
+    }
+
+    private void run(int position, TxnOperation operation) {
+      switch (operation.verb()) {
+        case DELETE_TREE -> deleteTree(operation.key());
+        case GET_TREE -> results.add(snapshotOfTree(operation.key()));
+        default -> runOnKey(position, operation);
+      }
+    }
+
+    /** An empty tree gets no mark, or requests could write in a full store without end. */
+    private void deleteTree(String prefix) {
+      boolean isEmpty = found.count(Objects.requireNonNull(treeCounts.get(prefix))) == 0;
+      (isEmpty ? emptyTrees : deletedTrees).add(prefix);
+      copiesBelow(prefix).forEach(Copy::delete);
+    }
+
+    /** Lays what the operations so far have done over the stored tree. */
+    private Result snapshotOfTree(String prefix) {
+      List<String> deleted = List.copyOf(deletedTrees);
+      Set<String> removed = new HashSet<>();
+      Map<String, LongFunction<Pair>> written = new HashMap<>();
+      for (Copy copy : copiesBelow(prefix)) {
+        if (copy.written) {
+          written.put(copy.stored.key(), copy.snapshot(true));
+        } else if (!copy.exists) {
+          removed.add(copy.stored.key());
+        }
+      }
+      return (revision, trees) -> {
+        Map<String, Pair> tree = new TreeMap<>(KEY_ORDER);
+        Objects.requireNonNull(trees.get(prefix)).forEach(it -> tree.put(it.value().key(), it));
+        tree.keySet()
+            .removeIf(key -> removed.contains(key) || deleted.stream().anyMatch(key::startsWith));
+        written.forEach((key, pair) -> tree.put(key, pair.apply(revision)));
+        return tree.values().stream();
+      };
+    }
+
+    private void runOnKey(int position, TxnOperation operation) {
+      Copy copy = Objects.requireNonNull(copies.get(operation.key()));
+      String objection = objection(position, operation, copy);
+      if (objection != null) {
+        failures.add(new Failure(position, objection));
+        return;
+      }
+      switch (operation.verb()) {
+        case SET, CAS -> copy.put(operation, copy.meta);
+        case LOCK -> copy.put(operation, copy.meta.lockedBy(operation.session()));
+        case UNLOCK -> copy.put(operation, copy.meta.unlocked());
+        case DELETE, DELETE_CAS, DELETE_TREE -> {
+          copy.delete();
+          return;
+        }
+        case CHECK_NOT_EXISTS, GET_TREE -> {
+          return;
+        }
+        case GET, GET_OR_EMPTY, CHECK_INDEX, CHECK_SESSION -> {}
+      }
+      LongFunction<Pair> pair = copy.snapshot(operation.verb().returnsValue());
+      results.add((revision, trees) -> Stream.of(pair.apply(revision)));
+    }
+
+    /** Returns why an operation cannot run, in Consul's words; null if it can. */
+    private @Nullable String objection(int position, TxnOperation operation, Copy copy) {
+      String key = "key \"" + operation.name() + "\"";
+      boolean hasIndex = copy.hasIndex(operation.index());
+      boolean holds = copy.meta.session().equals(operation.session());
+      return switch (operation.verb()) {
+        case SET, DELETE, DELETE_TREE, GET_OR_EMPTY, GET_TREE -> null;
+        case CAS -> unless(hasIndex, "failed to set " + key + ", index is stale");
+        case DELETE_CAS ->
+            unless(hasIndex || !copy.exists, "failed to delete " + key + ", index is stale");
+        case GET -> unless(copy.exists, key + " doesn't exist");
+        case CHECK_NOT_EXISTS -> unless(!copy.exists, key + " exists");
+        case CHECK_INDEX ->
+            copy.exists
+                ? unless(hasIndex, "failed index check for " + key)
+                : "failed to check index, " + key + " doesn't exist";
+        case CHECK_SESSION ->
+            copy.exists
+                ? unless(holds, "failed session check for " + key)
+                : "failed to check session, " + key + " doesn't exist";
+        case UNLOCK ->
+            unless(
+                holds,
+                "failed to unlock " + key + ", lock isn't held, or is held by another session");
+        case LOCK -> objectionToLock(Objects.requireNonNull(lockReads.get(position)), copy, key);
+      };
+    }
+
+    private @Nullable String objectionToLock(LockReads lock, Copy copy, String key) {
+      if (!lock.hasValidSession(found)) {
+        return lock.invalidSessionText();
+      }
+      return unless(
+          lock.isAvailable(found, copy.meta), "failed to lock " + key + ", lock is already held");
+    }
+
+    /** Each key and each tree is a nested step, since the store limits the steps of one level. */
+    private Transaction toTransaction() {
+      Transaction transaction = new Transaction();
+      lockReads.values().forEach(lock -> lock.ifUnchanged(transaction, found));
+      emptyTrees.forEach(prefix -> transaction.ifAbsent(Keys.prefix(prefix)));
+      deletedTrees.forEach(prefix -> transaction.nested(treeDeletion(prefix)));
+      copies.forEach(
+          (key, copy) -> {
+            transaction.ifUnchanged(copy.stored);
+            if (copy.written || isDeleted(copy)) {
+              transaction.nested(change(key, copy));
+            }
+          });
+      transaction.touch(OwnKeys.LAST_WRITE);
+      boolean onlyDeletes = copies.values().stream().noneMatch(copy -> copy.written);
+      return onlyDeletes ? transaction.onReserve() : transaction;
+    }
+
+    private Transaction change(String key, Copy copy) {
+      Transaction step = copy.meta.writeTo(new Transaction(), key);
+      if (copy.written) {
+        step.put(key, copy.value);
+      } else {
+        mark(step.delete(key), OwnKeys.directoryOf(key));
+      }
+      if (copy.storedMeta.isLocked() && !copy.storedMeta.session().equals(copy.meta.session())) {
+        step.delete(OwnKeys.held(copy.storedMeta.session(), key));
+      }
+      if (copy.meta.isLocked()) {
+        step.touch(OwnKeys.held(copy.meta.session(), key));
+      }
+      return step;
+    }
+
+    /** It leaves out the keys that the transaction puts: the store refuses both for one key. */
+    private Transaction treeDeletion(String prefix) {
+      List<Keys> ranges = new ArrayList<>();
+      for (String base : List.of("", OwnKeys.META)) {
+        ByteString from = ByteString.copyFromUtf8(base + prefix);
+        for (Copy copy : copiesBelow(prefix)) {
+          if (copy.written) {
+            String spared = base + copy.stored.key();
+            ByteString to = ByteString.copyFromUtf8(spared);
+            if (!from.equals(to)) {
+              ranges.add(new Keys(from, to));
+            }
+            from = ByteString.copyFromUtf8(spared + '\0');
+          }
+        }
+        ranges.add(new Keys(from, Keys.prefix(base + prefix).end()));
+      }
+      Transaction step = new Transaction();
+      for (int first = 0; first < ranges.size(); first += DELETES_PER_STEP) {
+        Transaction some = new Transaction();
+        ranges.stream().skip(first).limit(DELETES_PER_STEP).forEach(some::delete);
+        step.nested(some);
+      }
+      mark(step, OwnKeys.parentOf(prefix));
+      return step;
+    }
+
+    /** The {@code OrphanCollector} moves the mark of a directory that has become empty. */
+    private void mark(Transaction step, String directory) {
+      if (markedDirectories.add(directory)) {
+        step.touch(OwnKeys.deleteMark(directory));
+      }
+    }
+
+    private List<Copy> copiesBelow(String prefix) {
+      return copies.values().stream().filter(copy -> copy.stored.key().startsWith(prefix)).toList();
+    }
+  }
+
+  private static boolean isDeleted(Copy copy) {
+    return copy.stored.exists() && !copy.exists;
+  }
+
+  private static @Nullable String unless(boolean holds, String objection) {
+    return holds ? null : objection;
+  }
+}

@@ -1,0 +1,229 @@
+package io.mooring.dialect.consul.kv;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.store.Decision;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Writes, locks and deletes values of the KV, together with their {@link OwnKeys}. A result of
+ * false means that a condition of the caller does not hold. Confined to its loop.
+ *
+ * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder. What deletes a
+ * key or frees a lock draws on the reserve of a full store, since it also writes marks.
+ */
+public final class KvWriter {
+
+  private static final String SUBJECT = "the key";
+
+  /** Up to this size, a second copy of a value in the log costs less than a read of its key. */
+  private static final int SMALL_VALUE_BYTES = 4 << 10;
+
+  /**
+   * In a full store, a release may write a value of this size even if the stored one is smaller.
+   */
+  private static final int RELEASE_VALUE_BYTES = 1 << 10;
+
+  /** A value for a whole key of the store. Flags that are left out are 0 again. */
+  record Put(String key, ByteString value, long flags) {}
+
+  private final Transactions transactions;
+
+  public KvWriter(Transactions transactions) {
+    this.transactions = transactions;
+  }
+
+  /** Most puts are small, and to keys without flags or a lock. Those need no read. */
+  Future<Boolean> put(Requester root, Put put) {
+    if (put.flags() != 0 || put.value().size() > SMALL_VALUE_BYTES) {
+      return readAndPut(root, put);
+    }
+    Transaction write = new Transaction().put(put.key(), put.value()).touch(OwnKeys.LAST_WRITE);
+    Transaction unlessStored = new Transaction().ifValue(put.key(), put.value()).otherwise(write);
+    Transaction ifPlain =
+        new Transaction().ifAbsent(Keys.key(OwnKeys.meta(put.key()))).nested(unlessStored);
+    return transactions
+        .commit(root, ifPlain)
+        .compose(
+            result -> result.succeeded() ? Future.succeededFuture(true) : readAndPut(root, put),
+            // A full store refuses the transaction even if the value is stored already.
+            cause ->
+                Transactions.isRefusal(cause, EtcdError.NO_SPACE)
+                    ? readAndPut(root, put)
+                    : Future.failedFuture(cause));
+  }
+
+  private Future<Boolean> readAndPut(Requester root, Put put) {
+    return update(root, put.key(), current -> write(current, put, current.meta, new Transaction()));
+  }
+
+  /** Writes if the key has an index; for 0, if it is absent. */
+  Future<Boolean> putIfIndex(Requester root, Put put, long index) {
+    return update(
+        root,
+        put.key(),
+        current -> {
+          if (current.value.modRevision() != index) {
+            return Decision.done(false);
+          }
+          return write(current, put, current.meta, new Transaction().ifUnchanged(current.value));
+        });
+  }
+
+  /** Writes and locks, unless another session holds the key or its lock delay is running. */
+  Future<Boolean> acquire(Requester root, Put put, String sessionId) {
+    String key = put.key();
+    KeyReads reads = new KeyReads(key);
+    LockReads lock = new LockReads(key, sessionId);
+    List<Read> all = new ArrayList<>(List.of(reads.value, reads.meta));
+    all.addAll(lock.all());
+    return transactions.update(
+        root,
+        SUBJECT,
+        all,
+        found -> {
+          if (!lock.hasValidSession(found)) {
+            throw Exchange.error(Code.INTERNAL, lock.invalidSessionText());
+          }
+          Current current = reads.in(found);
+          if (!lock.isAvailable(found, current.meta)) {
+            return Decision.done(false);
+          }
+          Transaction locking =
+              lock.ifUnchanged(new Transaction(), found).touch(OwnKeys.held(sessionId, key));
+          return write(current, put, current.meta.lockedBy(sessionId), locking);
+        });
+  }
+
+  /**
+   * Writes and unlocks, if the session holds the key. No lock delay follows. A release that brings
+   * a larger value stores new data, so a full store refuses it like any put.
+   */
+  Future<Boolean> release(Requester root, Put put, String sessionId) {
+    return update(
+        root,
+        put.key(),
+        current -> {
+          if (!current.meta.session().equals(sessionId)) {
+            return Decision.done(false);
+          }
+          Transaction unlocking = new Transaction().delete(OwnKeys.held(sessionId, put.key()));
+          if (put.value().size() <= Math.max(RELEASE_VALUE_BYTES, current.value.value().size())) {
+            unlocking.onReserve();
+          }
+          return write(current, put, current.meta.unlocked(), unlocking);
+        });
+  }
+
+  /** Completes a transaction with the put. Writing what is there changes no index. */
+  private static Decision<Boolean> write(
+      Current current, Put put, KvMeta lock, Transaction transaction) {
+    KvMeta meta = lock.withFlags(put.flags());
+    boolean sameValue = current.value.exists() && current.value.value().equals(put.value());
+    if (sameValue && meta.equals(current.meta)) {
+      return Decision.done(true);
+    }
+    transaction.ifUnchanged(current.metaKey).put(put.key(), put.value());
+    if (current.value.exists() && meta.equals(current.meta)) {
+      // The meta keeps its revision, so that plain puts do not fail each other's condition. It is
+      // written only if the value has been deleted through etcd's API meanwhile.
+      Transaction ifDeleted = new Transaction().ifAbsent(Keys.key(put.key()));
+      transaction.nested(meta.writeTo(ifDeleted, put.key()));
+    } else {
+      meta.writeTo(transaction, put.key());
+    }
+    return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
+  }
+
+  /** Deletes a key. As in Consul, that succeeds for an absent one. */
+  Future<Boolean> delete(Requester root, String key) {
+    return deleteIfPresent(root, key, new Transaction());
+  }
+
+  Future<Boolean> deleteIfIndex(Requester root, String key, long index) {
+    return deleteIfPresent(root, key, new Transaction().ifModRevision(key, index));
+  }
+
+  private Future<Boolean> deleteIfPresent(Requester root, String key, Transaction conditions) {
+    Transaction deletion = addDeletion(conditions, key).touch(OwnKeys.LAST_WRITE);
+    Transaction unlessAbsent =
+        new Transaction().ifAbsent(Keys.key(key)).otherwise(new Transaction().nested(deletion));
+    return transactions
+        .commit(root.onReserve(), unlessAbsent)
+        .map(result -> result.succeeded() || result.nestedSucceeded());
+  }
+
+  private static Transaction addDeletion(Transaction transaction, String key) {
+    return transaction.delete(key).delete(OwnKeys.meta(key)).nested(IndexMarks.forDeleteOf(key));
+  }
+
+  Future<Boolean> deletePrefix(Requester root, String prefix) {
+    Transaction deletion =
+        new Transaction().delete(Keys.prefix(prefix)).delete(Keys.prefix(OwnKeys.meta(prefix)));
+    IndexMarks.markEmptied(deletion, prefix).touch(OwnKeys.LAST_WRITE);
+    Transaction unlessAbsent = new Transaction().ifAbsent(Keys.prefix(prefix)).otherwise(deletion);
+    return transactions.commit(root.onReserve(), unlessAbsent).map(true);
+  }
+
+  /**
+   * Unlocks or deletes a key of a session that has ended, if the session still holds it.
+   *
+   * @param delayLeaseId the key cannot be locked until this lease expires; 0 for no delay
+   */
+  public Future<Boolean> abandon(
+      Requester root, String key, String sessionId, boolean delete, long delayLeaseId) {
+    return update(
+        root.onReserve(),
+        key,
+        current -> {
+          if (!current.meta.session().equals(sessionId)) {
+            return Decision.done(false);
+          }
+          Transaction transaction = new Transaction().ifUnchanged(current.value);
+          if (delete) {
+            addDeletion(transaction, key);
+          } else {
+            transaction.put(key, current.value.value()); // raises the index of the key
+            current.meta.unlocked().writeTo(transaction, key);
+          }
+          if (delayLeaseId != 0) {
+            transaction.put(OwnKeys.delay(key), ByteString.EMPTY, delayLeaseId);
+          }
+          return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
+        });
+  }
+
+  private Future<Boolean> update(
+      Requester root, String key, Function<Current, Decision<Boolean>> decide) {
+    KeyReads reads = new KeyReads(key);
+    return transactions.update(
+        root, SUBJECT, List.of(reads.value, reads.meta), found -> decide.apply(reads.in(found)));
+  }
+
+  /** A key as an attempt has read it. */
+  private record Current(StoredKey value, StoredKey metaKey, KvMeta meta) {}
+
+  private record KeyReads(Read value, Read meta) {
+
+    KeyReads(String key) {
+      this(Read.key(key), Read.key(OwnKeys.meta(key)));
+    }
+
+    Current in(ReadResult found) {
+      StoredKey stored = found.one(value);
+      return new Current(stored, found.one(meta), KvMeta.of(stored, found.one(meta)));
+    }
+  }
+}

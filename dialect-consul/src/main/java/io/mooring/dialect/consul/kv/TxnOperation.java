@@ -1,0 +1,111 @@
+package io.mooring.dialect.consul.kv;
+
+import com.google.protobuf.ByteString;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.Exchange;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * One element of the body of {@code PUT txn}.
+ *
+ * @param key a whole key of the store; for the verbs of trees a prefix
+ * @param index the one that the key must have, for the verbs that compare it
+ * @param session empty unless the verb needs one
+ */
+public record TxnOperation(
+    Verb verb, String key, ByteString value, long flags, long index, String session) {
+
+  enum Verb {
+    SET,
+    CAS,
+    LOCK,
+    UNLOCK,
+    DELETE,
+    DELETE_CAS,
+    DELETE_TREE,
+    GET,
+    GET_OR_EMPTY,
+    GET_TREE,
+    CHECK_INDEX,
+    CHECK_SESSION,
+    CHECK_NOT_EXISTS;
+
+    boolean writes() {
+      return switch (this) {
+        case SET, CAS, LOCK, UNLOCK, DELETE, DELETE_CAS, DELETE_TREE -> true;
+        case GET, GET_OR_EMPTY, GET_TREE, CHECK_INDEX, CHECK_SESSION, CHECK_NOT_EXISTS -> false;
+      };
+    }
+
+    boolean returnsValue() {
+      return this == GET || this == GET_OR_EMPTY;
+    }
+
+    private boolean takesPrefix() {
+      return this == GET_TREE || this == DELETE_TREE;
+    }
+
+    private boolean needsSession() {
+      return this == LOCK || this == UNLOCK || this == CHECK_SESSION;
+    }
+
+    private static Verb parse(String word) {
+      return Stream.of(values())
+          .filter(verb -> verb.name().toLowerCase(Locale.ROOT).replace('_', '-').equals(word))
+          .findAny()
+          .orElseThrow(() -> Exchange.invalid("Mooring has no KV verb \"" + word + "\""));
+    }
+  }
+
+  /**
+   * Reads the field {@code KV} of an element.
+   *
+   * @param root the directory of the values of the request's namespace
+   */
+  public static TxnOperation parse(Fields kv, String root) {
+    Verb verb = Verb.parse(kv.text("Verb"));
+    String name = kv.text("Key");
+    if (name.isEmpty() && verb != Verb.DELETE_TREE) {
+      throw Exchange.invalid("Missing key name");
+    }
+    String session = verb.needsSession() ? kv.text("Session") : "";
+    boolean checksThatUnlocked = verb == Verb.CHECK_SESSION && session.isEmpty();
+    if (verb.needsSession() && !checksThatUnlocked && !JsonFields.isUuid(session)) {
+      throw Exchange.invalid("invalid session: this verb needs the id of one");
+    }
+    return new TxnOperation(
+        verb, root + name, valueOf(kv), unsigned(kv, "Flags"), unsigned(kv, "Index"), session);
+  }
+
+  private static ByteString valueOf(Fields kv) {
+    try {
+      return ByteString.copyFrom(Base64.getDecoder().decode(kv.text("Value")));
+    } catch (IllegalArgumentException malformed) {
+      throw Exchange.invalid("Value must be Base64");
+    }
+  }
+
+  private static long unsigned(Fields kv, String name) {
+    Object value = kv.value(name);
+    try {
+      return value == null ? 0 : Long.parseUnsignedLong(value.toString());
+    } catch (NumberFormatException malformed) {
+      throw Exchange.invalid(name + " must be a number of 64 bits without a sign");
+    }
+  }
+
+  /** Returns its key as the client has sent it. */
+  String name() {
+    return key.substring(OwnKeys.valuesOf(Namespace.ofKey(key)).length());
+  }
+
+  /** Returns the keys for which its caller needs the permission. */
+  Keys keys() {
+    return verb.takesPrefix() ? Keys.prefix(key) : Keys.key(key);
+  }
+}

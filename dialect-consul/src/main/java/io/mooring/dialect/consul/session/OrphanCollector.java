@@ -1,0 +1,249 @@
+package io.mooring.dialect.consul.session;
+
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.kv.DirectWrites;
+import io.mooring.dialect.consul.kv.KvMeta;
+import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.registry.leader.LeaderTask;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the {@link OwnKeys} that have outlasted what they were for. A delete cannot do that by
+ * itself: one through etcd's API knows nothing of them, and one of a prefix has any number.
+ *
+ * <p>It scans the keys of one {@link Kind} after a delete that may have orphaned some, and all
+ * kinds whenever {@link DirectWrites} begins to watch. Otherwise it reads nothing. Each removal
+ * depends on the key being unchanged, so it is safe beside clients and beside another collector.
+ * Confined to its loop.
+ */
+public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orphans {
+
+  private static final int KEYS_PER_STEP = 32;
+
+  /** A tick ends after so many steps that find nothing. It goes on while it finds orphans. */
+  private static final int IDLE_STEPS_PER_TICK = 8;
+
+  private static final Future<Boolean> NEEDED = Future.succeededFuture(false);
+
+  private enum Kind {
+    /** Sessions of a namespace that was deleted. */
+    SESSION(OwnKeys.SESSIONS),
+    /** Metas without a value. */
+    META(OwnKeys.meta("/")),
+    /** Notes of locks whose key was deleted while it was held. */
+    HELD(OwnKeys.HELD),
+    /** Marks of directories without a value. */
+    MARK(OwnKeys.deleteMark("/"));
+
+    private final String prefix;
+
+    Kind(String prefix) {
+      this.prefix = prefix;
+    }
+  }
+
+  private record Scan(Kind kind, Keys rest) {}
+
+  private final DialectLoop loop;
+  private final StoreAccess store;
+  private final Transactions transactions;
+  private final Sessions sessions;
+
+  /** The kinds whose next scan has not begun, in their turn. */
+  private final Set<Kind> due = new LinkedHashSet<>();
+
+  private @Nullable Scan scan;
+
+  public OrphanCollector(DialectLoop loop, StoreAccess store, Sessions sessions) {
+    this.loop = loop;
+    this.store = store;
+    this.transactions = store.transactions();
+    this.sessions = sessions;
+  }
+
+  /** Values have been deleted, and have got their marks. */
+  @Override
+  public void onValuesDeleted() {
+    due.addAll(List.of(Kind.META, Kind.HELD, Kind.MARK));
+  }
+
+  @Override
+  public void onAnchorDeleted() {
+    due.add(Kind.SESSION);
+  }
+
+  /** Any delete may have been missed. */
+  @Override
+  public void scanAll() {
+    due.addAll(List.of(Kind.values()));
+  }
+
+  @Override
+  public Future<?> tick() {
+    Promise<Void> done = Promise.promise();
+    step(IDLE_STEPS_PER_TICK, done);
+    return done.future();
+  }
+
+  /** Examines the next keys. A step that fails is repeated in the next tick. */
+  private void step(int idleStepsLeft, Promise<Void> done) {
+    Scan current = idleStepsLeft == 0 ? null : currentScan();
+    if (current == null) {
+      done.complete();
+      return;
+    }
+    Read page = Read.of(current.rest()).limit(KEYS_PER_STEP);
+    read(page)
+        .compose(
+            found ->
+                collect(current.kind(), found.all(page))
+                    .onSuccess(any -> advance(current, found.all(page), found.hasMore(page))))
+        .onFailure(done::fail)
+        .onSuccess(
+            removedAny -> {
+              int left = removedAny ? idleStepsLeft : idleStepsLeft - 1;
+              loop.execute(() -> step(left, done));
+            });
+  }
+
+  private @Nullable Scan currentScan() {
+    if (scan == null && !due.isEmpty()) {
+      Kind next = due.iterator().next();
+      due.remove(next);
+      scan = new Scan(next, Keys.prefix(next.prefix));
+    }
+    return scan;
+  }
+
+  private void advance(Scan finished, List<StoredKey> examined, boolean hasMore) {
+    if (hasMore) {
+      scan = new Scan(finished.kind(), finished.rest().after(examined.get(examined.size() - 1)));
+    } else {
+      scan = null;
+    }
+  }
+
+  /** Returns whether any of some keys was an orphan. */
+  private Future<Boolean> collect(Kind kind, List<StoredKey> keys) {
+    List<Future<Boolean>> removals = keys.stream().map(key -> collect(kind, key)).toList();
+    return Future.join(removals).map(all -> removals.stream().anyMatch(Future::result));
+  }
+
+  private Future<Boolean> collect(Kind kind, StoredKey key) {
+    if (!key.keyBytes().isValidUtf8()) {
+      return NEEDED; // the dialect has not written it
+    }
+    return switch (kind) {
+      case SESSION -> collectSession(Session.of(key));
+      case META -> collectMeta(key);
+      case HELD -> collectHeld(key);
+      case MARK -> collectMark(key);
+    };
+  }
+
+  /** An anchor that is younger than the session belongs to a later namespace of the same name. */
+  private Future<Boolean> collectSession(Session session) {
+    String namespace = session.owner().namespace();
+    if (!session.anchored() || !Namespace.isName(namespace)) {
+      return NEEDED;
+    }
+    Read anchor = Read.key(OwnKeys.anchorOf(Namespace.of(namespace))).keysOnly();
+    return read(anchor)
+        .map(found -> found.one(anchor))
+        .compose(
+            found ->
+                found.exists() && found.createRevision() <= session.index()
+                    ? NEEDED
+                    : sessions.destroy(root(), session.id()).map(true));
+  }
+
+  private Future<Boolean> collectMeta(StoredKey meta) {
+    Keys key = Keys.key(meta.key().substring(OwnKeys.META.length()));
+    return exists(key)
+        .compose(exists -> exists ? NEEDED : remove(meta, new Transaction().ifAbsent(key)));
+  }
+
+  private Future<Boolean> collectHeld(StoredKey held) {
+    int keyStart = held.key().indexOf('/', OwnKeys.HELD.length());
+    if (keyStart < 0) {
+      return NEEDED;
+    }
+    String sessionId = held.key().substring(OwnKeys.HELD.length(), keyStart);
+    String key = held.key().substring(keyStart);
+    Read value = Read.key(key).keysOnly();
+    Read meta = Read.key(OwnKeys.meta(key));
+    return read(value, meta)
+        .map(found -> KvMeta.of(found.one(value), found.one(meta)).session())
+        .compose(holder -> holder.equals(sessionId) ? NEEDED : remove(held, new Transaction()));
+  }
+
+  /**
+   * The mark of an empty directory counts only for the directories above it. So it moves to the
+   * nearest that has values, whose index must not fall.
+   */
+  private Future<Boolean> collectMark(StoredKey mark) {
+    String directory = mark.key().substring(OwnKeys.DELETED.length());
+    if (!OwnKeys.isValue(directory)) {
+      return remove(mark, new Transaction());
+    }
+    return nearestWithValues(directory)
+        .compose(
+            heir -> {
+              if (heir.equals(directory)) {
+                return NEEDED;
+              }
+              Transaction move = new Transaction().ifAbsent(Keys.prefix(directory));
+              if (OwnKeys.isValue(heir)) {
+                move.touch(OwnKeys.deleteMark(heir));
+              }
+              return remove(mark, move);
+            });
+  }
+
+  /** Returns a directory or one above it; that above all values if there is none at all. */
+  private Future<String> nearestWithValues(String directory) {
+    if (!OwnKeys.isValue(directory)) {
+      return Future.succeededFuture(directory);
+    }
+    return exists(Keys.prefix(directory))
+        .compose(
+            exists ->
+                exists
+                    ? Future.succeededFuture(directory)
+                    : nearestWithValues(OwnKeys.parentOf(directory)));
+  }
+
+  private Future<Boolean> exists(Keys keys) {
+    Read count = Read.of(keys).countOnly();
+    return read(count).map(found -> found.count(count) > 0);
+  }
+
+  private Future<ReadResult> read(Read... reads) {
+    return transactions.read(root(), Consistency.LOCAL, reads);
+  }
+
+  private Future<Boolean> remove(StoredKey orphan, Transaction transaction) {
+    transaction.ifUnchanged(orphan).delete(orphan.key());
+    return transactions.commit(root().onReserve(), transaction).map(true);
+  }
+
+  private Requester root() {
+    return store.root().withTimeout(ConsulApi.TIMEOUT_NS);
+  }
+}

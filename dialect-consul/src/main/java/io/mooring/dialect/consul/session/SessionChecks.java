@@ -1,0 +1,307 @@
+package io.mooring.dialect.consul.session;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.CatalogueView;
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.HealthCheck;
+import io.mooring.catalogue.HealthCheck.State;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Reading;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.agent.AgentIndex;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.AgentTable.LocalId;
+import io.mooring.dialect.consul.agent.ConsulDetails;
+import io.mooring.dialect.consul.agent.NodeRecord;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.JsonFields;
+import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.leader.LeaderTask;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ties sessions to their checks and nodes. Such a session has the key {@link OwnKeys#dependencies},
+ * and ends when one of its checks has been critical or is gone, or when its node is deregistered.
+ *
+ * <p>As a duty it reads those keys after a check has failed or gone, and otherwise nothing. It also
+ * sees a check that has recovered since the last tick, unless the leader has changed in between.
+ * What an incomplete catalogue lacks may only be left out, so it ends no session until the
+ * namespace is complete again. Confined to its loop.
+ */
+public final class SessionChecks implements LeaderTask.Duty {
+
+  private static final int SESSIONS_PER_STEP = 64;
+
+  /**
+   * What a session depends on.
+   *
+   * @param needsRecord whether it ends with the record of its node
+   */
+  private record Dependencies(Agent agent, List<String> checkIds, boolean needsRecord) {
+
+    static Dependencies parse(StoredKey key) {
+      Fields stored = JsonFields.stored(key.json());
+      String namespace = stored.text("namespace");
+      return new Dependencies(
+          new Agent(
+              Namespace.isName(namespace) ? Namespace.of(namespace) : Namespace.DEFAULT,
+              stored.text("node")),
+          stored.texts("checks"),
+          stored.isTrue("needsRecord"));
+    }
+
+    String encode() {
+      return new JsonObject()
+          .put("namespace", agent.namespace().name())
+          .put("node", agent.node())
+          .put("checks", new JsonArray(checkIds))
+          .put("needsRecord", needsRecord)
+          .encode();
+    }
+  }
+
+  private record CheckName(Agent agent, String id) {}
+
+  /**
+   * A dependency that is not met.
+   *
+   * @param text in Consul's words
+   * @param isAbsence whether the catalogue lacks it
+   */
+  private record Problem(String text, boolean isAbsence) {}
+
+  private final DialectLoop loop;
+  private final StoreAccess store;
+  private final AgentIndex index;
+  private final Sessions sessions;
+  private final CatalogueCursor instanceCursor;
+  private final CatalogueCursor nodeCursor;
+
+  /** The incomplete namespaces in which a session lacks a dependency. */
+  private final Set<Namespace> postponed = new HashSet<>();
+
+  public SessionChecks(
+      RegistryAccess registry, DialectLoop loop, AgentIndex index, Sessions sessions) {
+    this.loop = loop;
+    this.store = registry.store();
+    this.index = index;
+    this.sessions = sessions;
+    this.instanceCursor = loop.cursor();
+    this.nodeCursor = instanceCursor.ofNodes();
+  }
+
+  // Creating a session.
+
+  /** Creates a session, unless one of its checks is critical or unknown to the caller. */
+  Future<?> create(Call call, Session session) {
+    Requester root = store.asRoot(call.requester());
+    Agent agent = new Agent(call.namespace(), session.node());
+    if (session.checkIds().isEmpty() && agent.equals(Agent.of(call))) {
+      return sessions.create(root, session, null);
+    }
+    return index
+        .read(call.requester(), Consistency.LINEARIZABLE)
+        .compose(
+            reading -> {
+              Instance node = NodeRecord.find(reading.view(), agent);
+              boolean needsRecord = node != null && !NodeRecord.of(node).hasAgent();
+              if (session.checkIds().isEmpty() && !needsRecord) {
+                return sessions.create(root, session, null).mapEmpty();
+              }
+              Dependencies needs = new Dependencies(agent, session.checkIds(), needsRecord);
+              requireMet(reading, needs);
+              return sessions
+                  .create(root, session, needs.encode())
+                  .compose(created -> confirm(call, session, needs));
+            });
+  }
+
+  /** The duty may have handled a failure before the session had its key. */
+  private Future<Void> confirm(Call call, Session session, Dependencies needs) {
+    return index
+        .read(call.requester(), Consistency.LOCAL)
+        .map(reading -> requireMet(reading, needs))
+        .<Void>mapEmpty()
+        .recover(
+            cause ->
+                sessions
+                    .destroy(root(), session.id())
+                    .transform(any -> Future.failedFuture(cause)));
+  }
+
+  private Reading requireMet(Reading reading, Dependencies needs) {
+    List<Problem> problems = problemsOf(reading, needs);
+    if (!problems.isEmpty()) {
+      throw Exchange.error(Code.INTERNAL, problems.get(0).text()); // 500, as in Consul
+    }
+    return reading;
+  }
+
+  private List<Problem> problemsOf(Reading reading, Dependencies needs) {
+    List<Problem> problems = new ArrayList<>();
+    if (needs.needsRecord && NodeRecord.find(reading.view(), needs.agent) == null) {
+      problems.add(new Problem("Missing node registration", true));
+    }
+    for (String id : needs.checkIds) {
+      List<HealthCheck> checks =
+          index.holders(reading, needs.agent, LocalId.ofCheck(id)).stream()
+              .map(holder -> visibleCheck(reading, holder, id))
+              .filter(Objects::nonNull)
+              .toList();
+      if (checks.isEmpty()) {
+        problems.add(new Problem("Missing check '" + id + "' registration", true));
+      } else if (checks.stream().anyMatch(SessionChecks::fails)) {
+        problems.add(new Problem("Check '" + id + "' is in critical state", false));
+      }
+    }
+    return problems;
+  }
+
+  private static @Nullable HealthCheck visibleCheck(
+      Reading reading, InstanceName holder, String id) {
+    Instance instance = reading.view().instance(holder);
+    return instance != null && reading.selection().has(instance) ? instance.check(id) : null;
+  }
+
+  private static boolean fails(HealthCheck check) {
+    return check.state() == State.CRITICAL || check.state() == State.PENDING;
+  }
+
+  // The duty.
+
+  @Override
+  public void start() {
+    instanceCursor.rewind();
+  }
+
+  @Override
+  public Future<?> tick() {
+    Failures failures = new Failures();
+    CatalogueView view = instanceCursor.deliver(failures);
+    nodeCursor.deliver(view, failures);
+    failures.any |= postponed.removeIf(namespace -> !view.isIncomplete(namespace));
+    if (!failures.any) {
+      return Future.succeededFuture();
+    }
+    Promise<Void> done = Promise.promise();
+    examine(Keys.prefix(OwnKeys.DEPENDENCIES), failures, done);
+    return done.future().onFailure(cause -> start());
+  }
+
+  private void examine(Keys rest, Failures failures, Promise<Void> done) {
+    Read page = Read.of(rest).limit(SESSIONS_PER_STEP);
+    store
+        .transactions()
+        .read(root(), Consistency.LOCAL, page)
+        .compose(found -> endFailed(found.all(page), failures).map(found))
+        .onFailure(done::fail)
+        .onSuccess(
+            found -> {
+              List<StoredKey> keys = found.all(page);
+              if (found.hasMore(page)) {
+                loop.execute(() -> examine(rest.after(keys.get(keys.size() - 1)), failures, done));
+              } else {
+                done.complete();
+              }
+            });
+  }
+
+  /** It reads the catalogue after the keys, so that it knows the checks of the newest session. */
+  private Future<?> endFailed(List<StoredKey> keys, Failures failures) {
+    if (keys.isEmpty()) {
+      return Future.succeededFuture();
+    }
+    return index
+        .read(root(), Consistency.LINEARIZABLE)
+        .compose(
+            reading ->
+                Future.join(
+                    keys.stream()
+                        .filter(key -> mustEnd(key, reading, failures))
+                        .map(key -> key.key().substring(OwnKeys.DEPENDENCIES.length()))
+                        .map(id -> sessions.destroy(root(), id))
+                        .toList()));
+  }
+
+  private boolean mustEnd(StoredKey key, Reading reading, Failures failures) {
+    Dependencies needs = Dependencies.parse(key);
+    List<Problem> problems = problemsOf(reading, needs);
+    Namespace namespace = needs.agent.namespace();
+    if (reading.view().isIncomplete(namespace) && problems.removeIf(Problem::isAbsence)) {
+      postponed.add(namespace);
+    }
+    return !problems.isEmpty()
+        || needs.checkIds.stream()
+            .anyMatch(id -> failures.revisionOf(needs.agent, id) > key.createRevision());
+  }
+
+  private Requester root() {
+    return store.root().withTimeout(ConsulApi.TIMEOUT_NS);
+  }
+
+  /** The checks that have failed or gone since the last tick. */
+  private static final class Failures implements CatalogueCursor.Follower {
+    private final Map<CheckName, Long> revisions = new HashMap<>();
+    private boolean any;
+
+    long revisionOf(Agent agent, String checkId) {
+      return revisions.getOrDefault(new CheckName(agent, checkId), 0L);
+    }
+
+    @Override
+    public void reset(CatalogueView view) {
+      any = true;
+    }
+
+    @Override
+    public void changed(Change change) {
+      Instance before = change.before();
+      Instance after = change.after();
+      if (before == null || !ConsulDetails.isConsuls(before)) {
+        return;
+      }
+      any |= after == null && change.service().ofNodes();
+      for (HealthCheck was : before.checks()) {
+        HealthCheck is = after == null ? null : after.check(was.id());
+        if (is == null) {
+          any = true; // another instance may have the check now
+        } else if (fails(is) && !fails(was)) {
+          any = true;
+          revisions.put(new CheckName(agentOf(change, before), was.id()), change.revision());
+        }
+      }
+    }
+
+    private static Agent agentOf(Change change, Instance holder) {
+      String node =
+          change.service().ofNodes()
+              ? NodeRecord.nameOf(holder)
+              : ConsulDetails.of(holder).node().name();
+      return new Agent(change.service().namespace(), node);
+    }
+  }
+}

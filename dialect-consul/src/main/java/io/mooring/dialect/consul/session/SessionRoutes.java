@@ -1,0 +1,177 @@
+package io.mooring.dialect.consul.session;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.Answer;
+import io.mooring.dialect.consul.http.BlockingQueries;
+import io.mooring.dialect.consul.http.Call;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.kv.Listing;
+import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.registry.json.Fields;
+import io.mooring.registry.web.HttpReply;
+import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The routes below {@code session}. A session exists only in its namespace. There a user sees,
+ * renews and destroys its own sessions, and root all.
+ */
+public final class SessionRoutes {
+
+  private final StoreAccess store;
+  private final IndexedReads indexed;
+  private final Sessions sessions;
+  private final SessionChecks checks;
+
+  /** Reads sessions as root. */
+  private interface Lookup {
+    Future<Listing<Session>> as(Requester root);
+  }
+
+  /** The sender of a request. */
+  private record Caller(String user, boolean isRoot, String namespace) {
+
+    boolean sharesNamespace(Session session) {
+      return session.owner().namespace().equals(namespace);
+    }
+
+    boolean owns(Session session) {
+      return sharesNamespace(session) && (isRoot || session.owner().user().equals(user));
+    }
+  }
+
+  public SessionRoutes(
+      StoreAccess store, IndexedReads indexed, Sessions sessions, SessionChecks checks) {
+    this.checks = checks;
+    this.store = store;
+    this.indexed = indexed;
+    this.sessions = sessions;
+  }
+
+  public void addTo(ConsulApi api) {
+    api.add("PUT", "session/create", this::create).body(ConsulLimits.SESSION_BYTES);
+    api.add("PUT", "session/renew/", this::renew);
+    api.add("PUT", "session/destroy/", this::destroy);
+    api.add("GET", "session/info/", call -> list(call, named(call), any -> true));
+    api.add("GET", "session/list", call -> list(call, all(call), any -> true));
+    api.add("GET", "session/node/", this::listOfNode);
+  }
+
+  /** A session serves only to lock keys, so its user must be allowed to write at least one. */
+  private Future<HttpReply> create(Call call) {
+    Fields body = call.body();
+    String namespace = call.namespace().name();
+    String id = Session.newId(namespace);
+    indexed.requireLeader(call);
+    return store
+        .requireWriteOfAny(call.requester(), Keys.prefix(OwnKeys.valuesOf(call.namespace())))
+        .compose(allowed -> store.user(call.requester()))
+        .map(user -> Session.define(body, id, call.node(), new Session.Owner(user, namespace)))
+        .compose(session -> checks.create(call, session))
+        .map(HttpReply.json(200, JsonObject.of("ID", id)));
+  }
+
+  private Future<HttpReply> renew(Call call) {
+    String id = call.requiredRest("session");
+    HttpReply unknown = HttpReply.text(404, "Session id '" + id + "' not found");
+    return findOwn(call)
+        .compose(
+            found -> {
+              if (found.isEmpty()) {
+                return Future.succeededFuture(unknown);
+              }
+              HttpReply renewed = HttpReply.json(200, JsonArray.of(found.get().toJson()));
+              return sessions
+                  .renew(store.asRoot(call.requester()), id)
+                  .map(live -> live ? renewed : unknown);
+            });
+  }
+
+  /** As in Consul, it succeeds for a session that does not exist. */
+  private Future<HttpReply> destroy(Call call) {
+    HttpReply done = HttpReply.json(200, true);
+    return findOwn(call)
+        .compose(
+            found -> {
+              if (found.isEmpty()) {
+                return Future.succeededFuture(done);
+              }
+              return sessions.destroy(store.asRoot(call.requester()), found.get().id()).map(done);
+            });
+  }
+
+  /** Finds the session that a write names. Fails if it is another user's. */
+  private Future<Optional<Session>> findOwn(Call call) {
+    Lookup lookup = named(call);
+    indexed.requireLeader(call);
+    return callerOf(call.requester(), call)
+        .compose(
+            caller ->
+                lookup
+                    .as(store.asRoot(call.requester()))
+                    .map(found -> own(caller, found.first().items())));
+  }
+
+  private static Optional<Session> own(Caller caller, List<Session> found) {
+    Optional<Session> session = found.stream().filter(caller::sharesNamespace).findAny();
+    if (session.isPresent() && !caller.owns(session.get())) {
+      throw EtcdError.PERMISSION_DENIED.exception();
+    }
+    return session;
+  }
+
+  private Future<HttpReply> listOfNode(Call call) {
+    String node = call.requiredRest("node name");
+    return list(call, all(call), session -> session.node().equals(node));
+  }
+
+  private Future<HttpReply> list(Call call, Lookup lookup, Predicate<Session> selected) {
+    Function<Requester, Future<Answer>> read =
+        requester ->
+            callerOf(requester, call)
+                .compose(
+                    caller ->
+                        lookup
+                            .as(store.asRoot(requester))
+                            .map(found -> encode(found, selected.and(caller::owns))));
+    BlockingQueries.Source source =
+        indexed.ofKeys(Keys.key(OwnKeys.LAST_SESSION), () -> read.apply(call.renewedRequester()));
+    indexed.requireLeader(call);
+    return store
+        .user(call.requester())
+        .compose(
+            user ->
+                read.apply(call.requester())
+                    .compose(first -> indexed.reply(call, user, first, source)));
+  }
+
+  private static Answer encode(Listing<Session> found, Predicate<Session> shown) {
+    return found.map(page -> page.stream().filter(shown).map(Session::toJson).toList()).asArray();
+  }
+
+  private Lookup named(Call call) {
+    String id = call.requiredRest("session");
+    return root -> sessions.find(root, id, call.mode().ofStore());
+  }
+
+  private Lookup all(Call call) {
+    return root -> sessions.listAll(root, call.mode().ofStore());
+  }
+
+  private Future<Caller> callerOf(Requester requester, Call call) {
+    String namespace = call.namespace().name();
+    return store
+        .user(requester)
+        .compose(user -> store.isRoot(requester).map(root -> new Caller(user, root, namespace)));
+  }
+}

@@ -1,0 +1,140 @@
+package io.mooring.dialect.consul.session;
+
+import io.mooring.catalogue.store.KeyWatch;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.registry.leader.LeaderTask;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Frees the locks of sessions whose leases have expired. Two members may do so at once.
+ *
+ * <p>A watch reports the end of a session. Each tick also scans for ended sessions, and so finds
+ * those that ended before the watch, and those whose sweep has failed. Confined to its loop.
+ */
+public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SessionSweeper.class);
+
+  /** The request that destroys a session also frees its locks, and usually within this time. */
+  private static final long HEAD_START_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final DialectLoop loop;
+  private final RegistryAccess registry;
+  private final StoreAccess store;
+  private final Sessions sessions;
+
+  /** The ids of ended sessions whose sweep has not begun, oldest first. */
+  private final Set<String> waiting = new LinkedHashSet<>();
+
+  private final Set<String> sweeping = new HashSet<>();
+  private @Nullable KeyWatch watch;
+  private boolean onDuty;
+
+  public SessionSweeper(DialectLoop loop, RegistryAccess registry, Sessions sessions) {
+    this.loop = loop;
+    this.registry = registry;
+    this.store = registry.store();
+    this.sessions = sessions;
+  }
+
+  @Override
+  public void start() {
+    onDuty = true;
+  }
+
+  @Override
+  public Future<?> tick() {
+    Future<?> watching = watch == null ? openWatch() : Future.succeededFuture();
+    return Future.join(watching, sessions.ended(store.root()).onSuccess(this::enqueue));
+  }
+
+  @Override
+  public void stop() {
+    onDuty = false;
+    closeWatch();
+    waiting.clear();
+  }
+
+  private Future<?> openWatch() {
+    return store
+        .watch(store.root(), Keys.prefix(OwnKeys.ALIVE), registry.revision() + 1, this)
+        .onSuccess(
+            opened -> {
+              watch = opened;
+              if (!onDuty) {
+                closeWatch();
+              }
+            });
+  }
+
+  private void closeWatch() {
+    if (watch != null) {
+      watch.close();
+      watch = null;
+    }
+  }
+
+  @Override
+  public void onChanges(long revision, List<KeyWatch.Change> changes) {
+    List<String> ids = new ArrayList<>();
+    for (KeyWatch.Change change : changes) {
+      if (change.deleted()) {
+        ids.add(change.key().substring(OwnKeys.ALIVE.length()));
+      }
+    }
+    if (!ids.isEmpty()) {
+      var unused = loop.timer(HEAD_START_NS, () -> enqueue(ids));
+    }
+  }
+
+  @Override
+  public void onEnd() {
+    loop.execute(this::closeWatch);
+  }
+
+  /** What does not fit is left to a later scan. */
+  private void enqueue(Collection<String> ids) {
+    for (String id : ids) {
+      if (onDuty && waiting.size() < ConsulLimits.SESSIONS && !sweeping.contains(id)) {
+        waiting.add(id);
+      }
+    }
+    sweepWaiting();
+  }
+
+  /** Sessions are swept side by side, so that their reads and writes share the rounds of Raft. */
+  private void sweepWaiting() {
+    List<String> next = waiting.stream().limit(Sessions.LOCKS_PER_STEP - sweeping.size()).toList();
+    next.forEach(waiting::remove);
+    sweeping.addAll(next);
+    next.forEach(this::sweep);
+  }
+
+  private void sweep(String id) {
+    // A step has the values of its locks in memory, so all sweeps divide one step among them.
+    sessions
+        .finish(store.root(), id, () -> Sessions.LOCKS_PER_STEP / sweeping.size())
+        .onFailure(cause -> LOG.debug("a session is not destroyed yet", cause))
+        .onComplete(done -> loop.execute(() -> onSwept(id)));
+  }
+
+  private void onSwept(String id) {
+    sweeping.remove(id);
+    sweepWaiting();
+  }
+}

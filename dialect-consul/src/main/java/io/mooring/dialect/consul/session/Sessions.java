@@ -1,0 +1,279 @@
+package io.mooring.dialect.consul.session;
+
+import io.mooring.api.error.Code;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.catalogue.store.ReadResult;
+import io.mooring.catalogue.store.Requester;
+import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
+import io.mooring.catalogue.store.Transactions;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.ConsulApi;
+import io.mooring.dialect.consul.http.ConsulLimits;
+import io.mooring.dialect.consul.kv.KvWriter;
+import io.mooring.dialect.consul.kv.Listing;
+import io.mooring.dialect.consul.kv.OwnKeys;
+import io.mooring.dialect.consul.kv.Page;
+import io.mooring.registry.web.Exchange;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores Consul's sessions in {@link OwnKeys}. Confined to its loop.
+ *
+ * <pre>
+ *   state    alive/ID  sessions/ID  next
+ *   live     yes       yes          its lease expires, or a client destroys it
+ *   ended    no        yes          its locks are given up, and then its record is deleted
+ *   gone     no        no
+ * </pre>
+ *
+ * An ended session can lock nothing more. Each further step may be repeated, so {@link
+ * SessionSweeper} finishes what a member that has died has begun.
+ */
+public final class Sessions {
+
+  /** So many locks are given up at a time. */
+  static final int LOCKS_PER_STEP = 32;
+
+  /** So many of the largest sessions take 1 MiB. */
+  private static final int SESSIONS_PER_PAGE = 256;
+
+  private final RegistryAccess registry;
+  private final StoreAccess store;
+  private final Transactions transactions;
+  private final KvWriter kv;
+
+  public Sessions(RegistryAccess registry, KvWriter kv) {
+    this.registry = registry;
+    this.store = registry.store();
+    this.transactions = store.transactions();
+    this.kv = kv;
+  }
+
+  /**
+   * Stores a new session.
+   *
+   * @param dependencies the value of {@link OwnKeys#dependencies}; null if it has none
+   */
+  Future<?> create(Requester root, Session session, @Nullable String dependencies) {
+    return requireCapacity(root, session.owner().namespace())
+        .compose(admitted -> grant(root, session.leaseSeconds()))
+        .compose(leaseId -> transactions.commit(root, creation(session, leaseId, dependencies)));
+  }
+
+  /** A session without a TTL never ends by itself, so their number has limits. */
+  private Future<?> requireCapacity(Requester root, String namespace) {
+    Read ofCluster = Read.prefix(OwnKeys.SESSIONS).countOnly();
+    Read ofNamespace = Read.prefix(OwnKeys.session(Session.idPrefixOf(namespace))).countOnly();
+    return transactions
+        .read(root, Consistency.LOCAL, ofCluster, ofNamespace)
+        .map(
+            found -> {
+              requireBelow(ConsulLimits.NAMESPACE_SESSIONS, found.count(ofNamespace), "namespace");
+              requireBelow(ConsulLimits.SESSIONS, found.count(ofCluster), "cluster");
+              return found;
+            });
+  }
+
+  private static void requireBelow(int limit, long count, String scope) {
+    if (count >= limit) {
+      throw Exchange.error(
+          Code.RESOURCE_EXHAUSTED, "there are " + limit + " sessions already in this " + scope);
+    }
+  }
+
+  /** Returns the id of a new lease; for 0 seconds, the id 0 of no lease. */
+  private Future<Long> grant(Requester root, long seconds) {
+    return seconds == 0 ? Future.succeededFuture(0L) : transactions.grant(root, seconds);
+  }
+
+  private static Transaction creation(
+      Session session, long leaseId, @Nullable String dependencies) {
+    Transaction creation =
+        new Transaction()
+            .put(OwnKeys.session(session.id()), session.toRecord())
+            .put(OwnKeys.alive(session.id()), "", leaseId)
+            .touch(OwnKeys.LAST_SESSION);
+    if (leaseId != 0) {
+      creation.put(OwnKeys.unguardedLease(leaseId), "", leaseId);
+    }
+    if (dependencies != null) {
+      creation.put(OwnKeys.dependencies(session.id()), dependencies, leaseId);
+    }
+    if (session.anchored()) {
+      String anchor = OwnKeys.anchorOf(Namespace.of(session.owner().namespace()));
+      creation.nested(new Transaction().ifAbsent(Keys.key(anchor)).touch(anchor));
+    }
+    return creation;
+  }
+
+  /** Lists the session with an id, if there is one. */
+  Future<Listing<Session>> find(Requester root, String id, Consistency consistency) {
+    return list(root, Keys.key(OwnKeys.session(id)), consistency);
+  }
+
+  Future<Listing<Session>> listAll(Requester root, Consistency consistency) {
+    return list(root, Keys.prefix(OwnKeys.SESSIONS), consistency);
+  }
+
+  private Future<Listing<Session>> list(Requester root, Keys keys, Consistency consistency) {
+    Read records = Read.of(keys).limit(SESSIONS_PER_PAGE);
+    Read mark = Read.key(OwnKeys.LAST_SESSION);
+    return transactions
+        .read(root, consistency, records, mark)
+        .map(
+            found ->
+                new Listing<>(
+                    pageOf(found, records, found.revision()),
+                    found.count(records),
+                    found.one(mark).modRevision(),
+                    found.revision()));
+  }
+
+  private Page<Session> pageOf(ReadResult found, Read records, long revision) {
+    List<StoredKey> stored = found.all(records);
+    List<Session> sessions = stored.stream().map(Session::of).toList();
+    if (!found.hasMore(records)) {
+      return new Page<>(sessions, null);
+    }
+    Keys rest = Keys.prefix(OwnKeys.SESSIONS).after(stored.get(stored.size() - 1));
+    Read next = Read.of(rest).limit(SESSIONS_PER_PAGE).atRevision(revision);
+    return new Page<>(
+        sessions,
+        () ->
+            transactions
+                .read(store.root().withTimeout(ConsulApi.TIMEOUT_NS), Consistency.LOCAL, next)
+                .map(more -> pageOf(more, next, revision)));
+  }
+
+  /** Starts the time of a session again. Returns false if it has ended. */
+  Future<Boolean> renew(Requester root, String id) {
+    return readAlive(root, id)
+        .compose(
+            alive -> {
+              if (alive.leaseId() == 0) {
+                return Future.succeededFuture(alive.exists());
+              }
+              return registry.instances().renewLease(root, alive.leaseId());
+            });
+  }
+
+  private Future<StoredKey> readAlive(Requester root, String id) {
+    Read alive = Read.key(OwnKeys.alive(id));
+    return transactions.read(root, Consistency.LINEARIZABLE, alive).map(found -> found.one(alive));
+  }
+
+  /** Takes a session from any state to its end, also in a full store. */
+  Future<?> destroy(Requester requester, String id) {
+    Requester root = requester.onReserve();
+    return readAlive(root, id)
+        .compose(alive -> end(root, alive))
+        .compose(ended -> finish(requester, id, () -> LOCKS_PER_STEP));
+  }
+
+  private Future<?> end(Requester root, StoredKey alive) {
+    if (!alive.exists()) {
+      return Future.succeededFuture();
+    }
+    Future<?> deleted = transactions.commit(root, new Transaction().delete(alive.key()));
+    if (alive.leaseId() == 0) {
+      return deleted;
+    }
+    return deleted.compose(done -> store.release(root, alive.leaseId()));
+  }
+
+  /**
+   * Gives up the locks of a session that has ended, and then deletes its record. It works in steps,
+   * each of which lasts if a later one fails.
+   *
+   * @param locksPerStep asked before each step; from 1 to {@link #LOCKS_PER_STEP}
+   */
+  Future<?> finish(Requester requester, String id, IntSupplier locksPerStep) {
+    Requester root = requester.onReserve();
+    Read record = Read.key(OwnKeys.session(id));
+    Read held = Read.prefix(OwnKeys.held(id, "/")).limit(locksPerStep.getAsInt());
+    int keyStart = OwnKeys.held(id, "").length();
+    return transactions
+        .read(root, Consistency.LINEARIZABLE, record, held)
+        .compose(
+            found -> {
+              StoredKey stored = found.one(record);
+              List<String> keys =
+                  found.all(held).stream().map(lock -> lock.key().substring(keyStart)).toList();
+              if (keys.isEmpty() && !stored.exists()) {
+                return Future.succeededFuture();
+              }
+              Transaction forget = new Transaction();
+              keys.forEach(key -> forget.delete(OwnKeys.held(id, key)));
+              boolean isLast = !found.hasMore(held);
+              if (isLast) {
+                forget.nested(removal(id, stored));
+              }
+              return abandon(root, Session.of(stored), keys)
+                  .compose(abandoned -> transactions.commit(root, forget))
+                  .compose(
+                      forgotten ->
+                          isLast
+                              ? Future.succeededFuture()
+                              : finish(requester, id, locksPerStep).mapEmpty());
+            });
+  }
+
+  /** If two finish a session at once, only the first raises the index of the sessions. */
+  private static Transaction removal(String id, StoredKey record) {
+    return new Transaction()
+        .ifUnchanged(record)
+        .delete(record.key())
+        .delete(OwnKeys.dependencies(id))
+        .touch(OwnKeys.LAST_SESSION);
+  }
+
+  private Future<?> abandon(Requester root, Session session, List<String> keys) {
+    boolean delete = session.behavior() == Session.Behavior.DELETE;
+    if (keys.isEmpty()) {
+      return Future.succeededFuture();
+    }
+    return grant(root, session.lockDelaySeconds())
+        .compose(
+            delayLeaseId ->
+                Future.all(
+                    keys.stream()
+                        .map(key -> kv.abandon(root, key, session.id(), delete, delayLeaseId))
+                        .toList()));
+  }
+
+  /** Returns the ids of the sessions that have ended, and are not gone yet. */
+  Future<Set<String>> ended(Requester root) {
+    Read recordCount = Read.prefix(OwnKeys.SESSIONS).countOnly();
+    Read liveCount = Read.prefix(OwnKeys.ALIVE).countOnly();
+    Read records = Read.prefix(OwnKeys.SESSIONS).keysOnly();
+    Read live = Read.prefix(OwnKeys.ALIVE);
+    return transactions
+        .read(root, Consistency.LOCAL, recordCount, liveCount)
+        .compose(
+            counts -> {
+              if (counts.count(recordCount) == counts.count(liveCount)) {
+                return Future.succeededFuture(Set.of());
+              }
+              return transactions
+                  .read(root, Consistency.LINEARIZABLE, records, live)
+                  .map(found -> withoutLive(found, records, live));
+            });
+  }
+
+  private static Set<String> withoutLive(ReadResult found, Read records, Read live) {
+    Set<String> ids = new TreeSet<>();
+    found.all(records).forEach(key -> ids.add(key.key().substring(OwnKeys.SESSIONS.length())));
+    found.all(live).forEach(key -> ids.remove(key.key().substring(OwnKeys.ALIVE.length())));
+    return ids;
+  }
+}

@@ -1,0 +1,103 @@
+package io.mooring.dialect.consul.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.api.error.EtcdException;
+import io.mooring.dialect.consul.agent.ServiceEntry;
+import io.vertx.core.json.JsonObject;
+import java.util.Random;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class FilterTest {
+
+  private static final JsonObject PAY =
+      new JsonObject(
+          """
+          {"Service":{"Service":"pay","Port":80,"Tags":["v1","a b"],
+                      "Meta":{"zone":"eu-1","a.b":"c"}},
+           "Checks":[{"Status":"passing"},{"Status":"warning"}]}\
+          """);
+
+  private static boolean test(String filter) {
+    return Filter.parse(filter, ServiceEntry.SAMPLE.toHealthJson()).test(PAY);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Service.Service == pay",
+        "Service.Port == 80 and Service.Meta.zone != `eu-2`",
+        "\"a b\" in Service.Tags",
+        "v2 not in Service.Tags",
+        "Service.Meta contains zone",
+        "Service.Meta[\"a.b\"] == c",
+        "eu in Service.Meta.zone",
+        "Service.Meta.none != x",
+        "Service.Tags is not empty",
+        "Checks.Status == warning",
+        "Service.Connect.Native != true and Service.Connect.Native == false",
+        "Service.Proxy.DestinationServiceName == `` and Service.Proxy.Upstreams is empty",
+        "Service.TaggedAddresses.lan_ipv4.Port != 1",
+        "Service.Meta.zone matches \"^eu-[0-9]{1}$\"",
+        "Service.Port == 1 and Service.Port == 2 or not (Service.Port == 3)"
+      })
+  void selects(String filter) {
+    assertThat(test(filter)).isTrue();
+    assertThat(test("not (" + filter + ")")).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ServiceMeta.zone == a",
+        "Service.Meta.a.b == c",
+        "Service.Port",
+        "Service.Proxy.Other == 1",
+        "Node.Connect.Native == true",
+        "Service.Port > 1",
+        "(Service.Port == 1",
+        "Service.Port == 1 2",
+        "Service.Service matches `(`",
+        "Service.Service matches `((a{999}){999}){999}`"
+      })
+  void isNeverIgnored(String filter) {
+    assertThatThrownBy(() -> test(filter)).isInstanceOf(EtcdException.class);
+  }
+
+  @Test
+  void eachShapeOfAServiceHasTheFieldsOfTheMesh() {
+    JsonObject flat = ServiceEntry.SAMPLE.toCatalogJson();
+    JsonObject service = ServiceEntry.SAMPLE.serviceJson();
+
+    assertThat(Filter.parse("ServiceConnect.Native == false", flat)).accepts(flat);
+    assertThat(Filter.parse("Proxy.LocalServicePort != 0", service)).rejects(service);
+  }
+
+  @Test
+  void anyTextIsTakenOrRefusedWithAReason() {
+    String[] words =
+        "Service Checks Meta Tags Port . . . ( ) [ ] == != in not is empty"
+            .concat(" and or matches contains `a(` \"\\q\" \" 1")
+            .split(" ");
+    Random random = new Random(1);
+    int refused = 0;
+    for (int round = 0; round < 20_000; round++) {
+      String text =
+          random
+              .ints(1 + random.nextInt(6), 0, words.length)
+              .mapToObj(i -> words[i])
+              .collect(Collectors.joining(" "));
+      try {
+        assertThat(test("not (" + text + ")")).isNotEqualTo(test(text));
+      } catch (EtcdException clear) {
+        refused++;
+      }
+    }
+    assertThat(refused).isLessThan(20_000);
+    assertThatThrownBy(() -> test("(".repeat(4_000))).hasMessageContaining("too deeply");
+  }
+}
