@@ -22,10 +22,10 @@ public record FatalReason(String text, boolean defect) {
 
   private static final String OTHER_DISK_SET_BACK =
       "the leader lacks committed writes that this member has: the disk of another member was set"
-          + " back, as to a snapshot or an old copy, or has lost synced writes. To keep these writes"
-          + " and lose the cluster's newer ones, stop all members and run mooring recover on this"
-          + " one. To give them up, empty its data directory, and replace the member. See \"A disk"
-          + " that was set back\" in docs/cluster.md";
+          + " back, as to a snapshot or an old copy, or has lost synced writes. To keep these"
+          + " writes and lose the cluster's newer ones, stop all members and run mooring recover on"
+          + " this one. To give them up, empty its data directory, and replace the member. See"
+          + " \"A disk that was set back\" in docs/cluster.md";
 
   /**
    * Returns the reason of a failure.

@@ -134,8 +134,8 @@ final class RestoreCommand implements Command {
     if (restore.joinsLater()) {
       out.printf(
           """
-          nothing to restore: %s is not in initial-cluster, so it joins the restored cluster at its start
-          restore on %s; if they are gone, list the present members in initial-cluster on all machines
+          nothing to restore: %s is no founder, and joins the restored cluster at its start
+          restore on %s; if one of them is gone, correct initial-cluster on all machines first
           """,
           config.name(), String.join(", ", new TreeSet<>(config.cluster().members().keySet())));
       return 0;

@@ -40,7 +40,8 @@ public final class RestoreCheck {
                     + " Move its folder member away, and restore again with this member's settings:"
                     + " mooring snapshot restore BACKUP --config-file FILE, or with --name,"
                     + " --initial-cluster and --initial-advertise-peer-urls. To run it alone and"
-                    + " add the others as empty members, run mooring recover, or start it once with --force-new-cluster")
+                    + " add the others as empty members, run mooring recover, or start it once"
+                    + " with --force-new-cluster")
                 .formatted(config.dataDir()));
       }
     }
