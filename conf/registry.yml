@@ -13,6 +13,6 @@ auto-compaction-retention: "10000"
 watch-progress-notify-interval: 60000000000 # nanoseconds: one minute
 max-concurrent-streams: 50000
 # If more than half of the instances of a service under /services/ miss their renewals together, keep
-# them for up to five times their TTL. Locks are never kept. See docs/leases.md.
+# them for up to five times their TTL. Locks are never kept. See docs/outages.md.
 lease-expiry-guard-prefixes: "/services/*=50"
 listen-metrics-urls: http://0.0.0.0:2381

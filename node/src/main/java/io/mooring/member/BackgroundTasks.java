@@ -13,17 +13,17 @@ import io.mooring.background.RemovalWatch;
 import io.mooring.background.SampleFile;
 import io.mooring.base.Check;
 import io.mooring.catalogue.CatalogueReader;
-import io.mooring.catalogue.RelayedKeys;
+import io.mooring.catalogue.Dependents;
 import io.mooring.config.NodeConfig;
+import io.mooring.dialect.Dialect;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardSettings;
-import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.lease.LeaseVerticle.Task;
-import io.mooring.lease.Outages;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.outage.GuardedPrefix;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
@@ -124,7 +124,8 @@ final class BackgroundTasks {
     whileServing.add(new Task(space::start, space::stop));
     whileServing.add(new Task(dangers::start, dangers::stop));
     leases =
-        new LeaseExpiry(loop, raft, admission, memberId, timing, core.apply().meter()::expiryNs);
+        new LeaseExpiry(
+            loop, core.clock(), raft, admission, memberId, timing, core.apply().meter()::expiryNs);
     enableGuard(loop, leases);
     List<Task> always =
         List.of(
@@ -142,36 +143,27 @@ final class BackgroundTasks {
       return;
     }
     RaftDriver raft = core.raft();
+    Dependents dependents = new Dependents(Dialect.formats());
     LeaseKeysReader keys =
         new LeaseKeysReader(
             loop,
             readers,
             raft::view,
             prefixes,
-            key -> RelayedKeys.includes(catalogue.view(), key.toStringUtf8()));
-    // The other members take this one for silent after a pause of this length, too.
-    long minPauseNs = 2 * config.timing().electionTimeoutNs();
-    Outages outages =
-        new Outages(
-            loop,
-            raft,
-            raft.links(),
-            () -> raft.view().members().list(),
-            core.info().memberId(),
-            minPauseNs);
-    expiry.enableGuard(GuardSettings.of(percent, keys).withGraceAfter(outages));
+            (store, key) -> dependents.kindOfKey(catalogue.view(), store, key));
+    expiry.enableGuard(GuardSettings.of(percent, keys, core.outages()));
   }
 
   /**
-   * Lets time pass at once for leases and for automatic compaction. Any thread, while serving.
+   * Does what the clock has made due. Any thread, while serving.
    *
-   * @return as {@link LeaseExpiry#skip}, once a compaction that became due is applied, too
+   * @return as {@link LeaseExpiry#settled}, once a compaction that is due is applied, too
    */
-  Future<Boolean> skip(long ns) {
+  Future<Boolean> settled() {
     Loop caller = core.loops().caller();
-    Future<Boolean> led = Check.present(leases, "not built").skip(caller, ns);
+    Future<Boolean> led = Check.present(leases, "not built").settled(caller);
     AutoCompaction compacting = compaction;
-    return compacting == null ? led : led.compose(leads -> compacting.skip(caller, ns).map(leads));
+    return compacting == null ? led : led.compose(leads -> compacting.settled(caller).map(leads));
   }
 
   private @Nullable AutoCompaction compaction(
@@ -183,10 +175,12 @@ final class BackgroundTasks {
     return switch (settings.mode()) {
       case OFF -> null;
       case PERIODIC ->
-          AutoCompaction.periodic(loop, raft, admission, memberId, settings.retention())
+          AutoCompaction.periodic(
+                  loop, core.clock(), raft, admission, memberId, settings.retention())
               .savingTo(revisionSamples);
       case REVISION ->
-          AutoCompaction.byRevision(loop, raft, admission, memberId, settings.retention());
+          AutoCompaction.byRevision(
+              loop, core.clock(), raft, admission, memberId, settings.retention());
     };
   }
 }

@@ -155,7 +155,7 @@ final class ClientApi {
     this.administration = administration(logins);
     this.registry =
         new RegistryParts(
-            core, catalogue, services, logins, leases, () -> clusterParts().inquiries());
+            core, catalogue, services, logins, readers, () -> clusterParts().inquiries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop()));
     delays.add(LoopDelay.of("log", core.loops().log()));

@@ -1,10 +1,9 @@
 package io.mooring.member;
 
 import io.mooring.admission.DiskSpace;
+import io.mooring.eventloop.Clock;
 import io.mooring.log.FileStore;
 import io.mooring.member.peers.ClusterNetwork;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
  * The places at which {@code ControlledMember} comes between a member and its surroundings. Each
@@ -17,9 +16,9 @@ public interface Hooks {
   /** Called first on the threads that start and stop the member, which create all its others. */
   default void threadBegins() {}
 
-  /** Returns the clock by which tokens expire, and that of the catalogue. */
-  default LongSupplier clock(LongSupplier real, TimeUnit unit) {
-    return real;
+  /** Returns the clock of the member. */
+  default Clock clock() {
+    return Clock.SYSTEM;
   }
 
   /** Returns the files of the log. */

@@ -16,6 +16,7 @@ import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
@@ -31,6 +32,7 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
+import io.mooring.outage.Outages;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
@@ -72,6 +74,9 @@ public final class MemberCore {
   // Set by build.
   private @Nullable ClusterNetwork network;
   private @Nullable SnapshotService snapshots;
+
+  // Set by start.
+  private @Nullable Outages outages;
 
   /** Restores the state machine; nothing runs yet. */
   MemberCore(
@@ -232,6 +237,16 @@ public final class MemberCore {
   void start() {
     tls.start(config, dangers, fatal);
     undeployRaft = loops.deploy(raft, "Raft");
+    // The other members take this one for silent after a pause of this length, too.
+    long minPauseNs = 2 * config.timing().electionTimeoutNs();
+    outages =
+        new Outages(
+            clock(),
+            raft(),
+            raft().links(),
+            () -> raft().view().members().list(),
+            info.memberId(),
+            minPauseNs);
     apply.start();
     FirstElection.hasten(this);
     RaftMetrics.register(metrics, info.memberId(), raft(), raft().links(), this::isLearner);
@@ -333,8 +348,8 @@ public final class MemberCore {
     return host.threadPrefix();
   }
 
-  Hooks hooks() {
-    return host.hooks();
+  Clock clock() {
+    return host.hooks().clock();
   }
 
   public NodeConfig config() {
@@ -382,6 +397,11 @@ public final class MemberCore {
   /** The limits of a request, and the quota that it must fit into. */
   ServiceLimits limits() {
     return new ServiceLimits(config.limits().maxRequestBytes(), config.limits().maxTxnOps());
+  }
+
+  /** The recent outages. The record stays empty unless the lease clock has the expiry guard. */
+  Outages outages() {
+    return Check.present(outages, "not started");
   }
 
   /** Takes the dangers of every part of the member. */

@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.auth.Logins;
 import io.mooring.base.Dangers;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.ControlKeys;
@@ -22,7 +23,6 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.CheckMeter;
 import io.mooring.health.ProbePolicy;
 import io.mooring.health.RegistryVerticle;
-import io.mooring.lease.LeaseExpiry;
 import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.metrics.CatalogueMetrics;
 import io.mooring.net.dial.HostResolver;
@@ -59,7 +59,7 @@ final class RegistryParts {
   private final AtomicInteger streams = new AtomicInteger();
   private final ServiceFactory services;
   private final MemberCore core;
-  private final LeaseExpiry leases;
+
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
   private final MemoryBudget budget;
   private final Duties duties;
@@ -72,12 +72,12 @@ final class RegistryParts {
       Catalogue catalogue,
       ServiceFactory services,
       Logins logins,
-      LeaseExpiry leases,
+      ReaderPool readers,
       Supplier<Inquiries> inquiries) {
     this.catalogue = catalogue;
     this.services = services;
     this.core = core;
-    this.leases = leases;
+
     this.policy =
         new ProbePolicy(
             core.config().catalogue().probedNetworks(),
@@ -94,13 +94,14 @@ final class RegistryParts {
     this.verticle =
         new RegistryVerticle(
             new RegistryVerticle.Parts(
+                core.clock(),
                 cluster,
                 catalogue,
                 policy,
                 this::registrar,
                 meter,
                 RegistrySettings.of(core.config()),
-                core.config().limits().guardedPrefixes(),
+                holds(readers),
                 core.dangers()));
     CatalogueMetrics.register(
         core.metrics(), catalogue, streams::get, () -> core.apply().view().auth().enabled());
@@ -115,6 +116,15 @@ final class RegistryParts {
     if (!apis.isEmpty()) {
       CatalogueMetrics.registerDialects(core.metrics(), requests);
     }
+  }
+
+  private RegistryVerticle.Holds holds(ReaderPool readers) {
+    return new RegistryVerticle.Holds(
+        core.config().limits().guardedPrefixes(),
+        core.outages(),
+        new Dependents(Dialect.formats()),
+        readers,
+        () -> core.apply().view().engine().snapshot());
   }
 
   /**
@@ -223,8 +233,7 @@ final class RegistryParts {
         loop,
         new RegistryAccess.Shared(
             core.raft(),
-            core.raft()::leaderlessNs,
-            leases::sinceOutageNs,
+            core.outages(),
             catalogue,
             policy,
             undrainers,

@@ -52,16 +52,13 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -214,7 +211,7 @@ public final class RunningMember implements AutoCloseable {
     parts.push(
         new Part("stopping the periodic tasks", loops.deploy(background, "the lease clock")));
 
-    Logins logins = startLogins(tokenKeys, background.loop()::nowNs);
+    Logins logins = startLogins(tokenKeys);
     parts.push(new Part("ending the threads for logins", logins::close));
     parts.push(new Part("closing the catalogue", catalogue::close));
     dns = config.dns().listen() == null ? null : startDns(catalogue);
@@ -327,7 +324,7 @@ public final class RunningMember implements AutoCloseable {
         new Catalogue.Settings(
             settings.sources(), settings.maxBytes(core.resources()), settings.orphanRetentionNs()),
         core.apply()::view,
-        core.hooks().clock(System::currentTimeMillis, TimeUnit.MILLISECONDS),
+        core.clock()::unixMs,
         core.threadPrefix() + "catalogue");
   }
 
@@ -355,11 +352,8 @@ public final class RunningMember implements AutoCloseable {
     return server;
   }
 
-  private Logins startLogins(@Nullable JwtKeys tokenKeys, LongSupplier nowNs) {
-    Logins.Clocks clocks =
-        new Logins.Clocks(
-            core.hooks().clock(nowNs, TimeUnit.NANOSECONDS),
-            core.hooks().clock(() -> Instant.now().toEpochMilli(), TimeUnit.MILLISECONDS));
+  private Logins startLogins(@Nullable JwtKeys tokenKeys) {
+    Logins.Clocks clocks = new Logins.Clocks(core.clock()::nowNs, core.clock()::unixMs);
     Logins logins =
         Logins.start(
             config.auth(), tokenKeys, core.resources(), core.raft(), readers, clocks, core.fatal());
@@ -459,13 +453,18 @@ public final class RunningMember implements AutoCloseable {
     return dns;
   }
 
-  /** As {@link BackgroundTasks#skip}, and also for health checks. */
-  public Future<Boolean> skip(long ns) {
+  /** See {@link RegistryVerticle#roundsOfProbes}. */
+  public Future<Integer> roundsOfProbes() {
+    return Check.present(registry, "not started").roundsOfProbes(loops.caller());
+  }
+
+  /** As {@link BackgroundTasks#settled}, and also for health checks. */
+  public Future<Boolean> settled() {
     RegistryVerticle checks = Check.present(registry, "not started");
     Loop caller = loops.caller();
     return checks
-        .skip(caller, ns)
-        .compose(probed -> Check.present(tasks, "not started").skip(ns))
+        .probed(caller)
+        .compose(probed -> Check.present(tasks, "not started").settled())
         .compose(led -> led ? checks.settled(caller).map(true) : Future.succeededFuture(false));
   }
 

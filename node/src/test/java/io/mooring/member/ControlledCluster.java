@@ -76,6 +76,10 @@ final class ControlledCluster implements AutoCloseable {
   }
 
   void advance(Duration time) {
+    members.stream()
+        .map(ControlledMember::prepareAdvance)
+        .toList()
+        .forEach(CompletableFuture::join);
     members.stream().map(member -> member.advance(time)).toList().forEach(CompletableFuture::join);
   }
 

@@ -84,6 +84,7 @@ final class ImportRules {
       admission   backup   background   membership   watch
       read
       lease   snapshot
+      outage
       apply
       apply.largedelete
       raft

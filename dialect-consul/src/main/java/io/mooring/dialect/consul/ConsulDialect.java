@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul;
 
+import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Draft;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
@@ -32,6 +33,7 @@ import io.mooring.dialect.consul.session.SessionSweeper;
 import io.mooring.dialect.consul.session.Sessions;
 import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -60,6 +62,11 @@ public final class ConsulDialect implements Dialect {
     if (!details.maintenance().isEmpty()) {
       details.withMaintenance("").writeTo(own);
     }
+  }
+
+  @Override
+  public Optional<Dependents.Format> format() {
+    return Optional.of(new SessionChecks.Format());
   }
 
   @Override

@@ -13,7 +13,6 @@ import io.mooring.registry.web.HttpReply;
 import io.mooring.registry.web.RouteTable;
 import io.vertx.core.Future;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * except for a delta and for 404. Confined to one client loop.
  */
 final class ReadRoutes {
-
-  /** A member that is cut off for longer sends the clients of deltas to their next URL. */
-  private static final long MAX_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(10);
 
   /** What the loops of a member share. */
   record Shared(
@@ -76,8 +72,8 @@ final class ReadRoutes {
   }
 
   private Future<HttpReply> delta(Exchange exchange) {
-    if (registry.leaderlessNs() > MAX_LEADERLESS_NS) {
-      throw EtcdError.NO_LEADER.exception();
+    if (registry.hasLostLeader()) {
+      throw EtcdError.NO_LEADER.exception(); // sends the client to its next URL
     }
     String address = exchange.caller();
     return readList(exchange, Format.ofList(exchange)).compose(request -> delta(request, address));

@@ -248,6 +248,12 @@ public final class Limits {
   public static final int DIALECT_WAITING = 20_000;
 
   /**
+   * Time without a leader after which a member counts as cut off from a majority, for the clients
+   * of all dialects. An election takes less.
+   */
+  public static final int LEADERLESS_SECONDS = 3;
+
+  /**
    * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.
    */
   public static final int CATALOGUE_VANISHED_SERVICES = 1_000;

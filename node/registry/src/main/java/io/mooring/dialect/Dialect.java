@@ -1,13 +1,16 @@
 package io.mooring.dialect;
 
 import io.mooring.base.StartException;
+import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Namespace;
 import io.mooring.config.DialectSettings;
 import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.function.Consumer;
 
@@ -22,6 +25,11 @@ public interface Dialect {
    * A drain that the instance's program reports stays. Any thread.
    */
   default void undrain(Draft own) {}
+
+  /** Returns how it stores sessions and nodes; empty if it has neither. */
+  default Optional<Dependents.Format> format() {
+    return Optional.empty();
+  }
 
   /** Creates what the loops of one member share. It opens nothing that must be closed. */
   ApiFactory open(Settings settings);
@@ -71,6 +79,13 @@ public interface Dialect {
       }
     }
     throw new StartException("listen-" + name + ": the protocol is not on the class path");
+  }
+
+  /** Returns the {@link #format} of each protocol, also of those that do not listen. */
+  static List<Dependents.Format> formats() {
+    return ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader()).stream()
+        .flatMap(provider -> provider.get().format().stream())
+        .toList();
   }
 
   /** Returns {@link #undrain} of each protocol by its name, also of those that do not listen. */

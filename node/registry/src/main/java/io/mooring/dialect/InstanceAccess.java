@@ -17,9 +17,8 @@ import io.mooring.health.ProbePolicy;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 
 /**
  * What one dialect does to instances, under the rule of {@link Ownership}. Each call checks the
@@ -27,12 +26,6 @@ import java.util.function.LongSupplier;
  * on this member shows it. Confined to a client loop.
  */
 public final class InstanceAccess {
-
-  /** A renewal cannot wait for a leader, and its client must try another member in time. */
-  private static final long RENEWAL_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(1);
-
-  /** A write waits for an election, but not for a majority that is lost. */
-  private static final long WRITE_LEADERLESS_NS = TimeUnit.SECONDS.toNanos(4);
 
   private final String door;
   private final Set<String> dialects;
@@ -42,7 +35,7 @@ public final class InstanceAccess {
   private final InstanceRegistrar registrar;
   private final ControlKeys controlKeys;
   private final StoreAccess store;
-  private final LongSupplier leaderlessNs;
+  private final BooleanSupplier hasLostLeader;
 
   InstanceAccess(
       String door,
@@ -58,7 +51,7 @@ public final class InstanceAccess {
     this.registrar = registrar;
     this.controlKeys = new ControlKeys(registrar, member.undrainers());
     this.store = store;
-    this.leaderlessNs = member.leaderlessNs();
+    this.hasLostLeader = member::hasLostLeader;
   }
 
   /**
@@ -111,7 +104,7 @@ public final class InstanceAccess {
 
   /** Fails as the renewal of an instance would, whether or not it exists. */
   public Future<?> requireRenewal(Requester requester, InstanceName name) {
-    return requireLeader(RENEWAL_LEADERLESS_NS).compose(led -> requireWrite(requester, name));
+    return requireLeader().compose(led -> requireWrite(requester, name));
   }
 
   /** Fails unless the requester may write an instance, and the member may run these checks. */
@@ -129,7 +122,7 @@ public final class InstanceAccess {
       InstanceName name,
       List<HealthCheck> checks,
       InstanceRegistrar.Registration registration) {
-    return requireLeader(WRITE_LEADERLESS_NS)
+    return requireLeader()
         .compose(led -> admit(requester, name, checks))
         .compose(admitted -> registrar.register(requester, name, door, registration));
   }
@@ -150,7 +143,7 @@ public final class InstanceAccess {
           unusedLease.set(wanted == null ? leaseId : 0);
           return wanted;
         };
-    return requireLeader(WRITE_LEADERLESS_NS)
+    return requireLeader()
         .compose(led -> registrar.update(requester, name, door, observed))
         .compose(
             existed ->
@@ -162,7 +155,7 @@ public final class InstanceAccess {
 
   /** Removes an instance of any protocol, and returns false if there is none. */
   public Future<Boolean> deregister(Requester requester, InstanceName name) {
-    return requireLeader(WRITE_LEADERLESS_NS)
+    return requireLeader()
         .compose(led -> registrar.deregister(requester, name, door))
         .compose(this::published);
   }
@@ -172,7 +165,7 @@ public final class InstanceAccess {
    * ControlKeys}. An operator's drain also needs the permission for the control key.
    */
   public Future<ControlKeys.Undrain> undrain(Requester requester, InstanceName name) {
-    return requireLeader(WRITE_LEADERLESS_NS)
+    return requireLeader()
         .compose(led -> requireWrite(requester, name))
         .compose(allowed -> controlKeys.undrain(requester, name))
         .compose(this::published);
@@ -180,8 +173,7 @@ public final class InstanceAccess {
 
   /** Renews the lease of an instance, and returns false if it has expired. */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
-    return requireLeader(RENEWAL_LEADERLESS_NS)
-        .compose(led -> registrar.renewLease(requester, leaseId));
+    return requireLeader().compose(led -> registrar.renewLease(requester, leaseId));
   }
 
   /** Renews a TTL check and sets its status; returns false if there is no such check. */
@@ -192,13 +184,14 @@ public final class InstanceAccess {
       HealthCheck.State state,
       String reason) {
     Instance known = catalogue.view().instance(name);
-    return requireLeader(RENEWAL_LEADERLESS_NS)
+    return requireLeader()
         .compose(led -> registrar.renewCheck(requester, name, known, checkId, state, reason))
         .compose(this::published);
   }
 
-  private Future<Void> requireLeader(long maxLeaderlessNs) {
-    return leaderlessNs.getAsLong() > maxLeaderlessNs
+  /** A request waits for an election, but not for a majority that is lost. */
+  private Future<Void> requireLeader() {
+    return hasLostLeader.getAsBoolean()
         ? Future.failedFuture(EtcdError.NO_LEADER.exception())
         : Future.succeededFuture();
   }

@@ -24,16 +24,16 @@ import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
+import io.mooring.outage.Outages;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import java.util.function.LongSupplier;
-import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,13 +49,17 @@ public final class RegistryAccess {
   /** The parts of the member that all loops share. */
   public record Shared(
       Consensus consensus,
-      LongSupplier leaderlessNs,
-      LongUnaryOperator sinceOutageNs,
+      Outages outages,
       Catalogue catalogue,
       ProbePolicy policy,
       Map<String, Consumer<Draft>> undrainers,
       ReaderPool readers,
-      IntSupplier maxConnections) {}
+      IntSupplier maxConnections) {
+
+    boolean hasLostLeader() {
+      return consensus.leaderlessNs() >= TimeUnit.SECONDS.toNanos(DialectLimits.LEADERLESS_SECONDS);
+    }
+  }
 
   /** A state of the catalogue, and the caller who reads it. Any thread. */
   public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
@@ -203,7 +207,12 @@ public final class RegistryAccess {
 
   /** Returns for how long this member has known no leader. */
   public long leaderlessNs() {
-    return member.leaderlessNs.getAsLong();
+    return member.consensus.leaderlessNs();
+  }
+
+  /** Returns whether this member has had no leader for longer than an election takes. */
+  public boolean hasLostLeader() {
+    return member.hasLostLeader();
   }
 
   /**
@@ -213,7 +222,7 @@ public final class RegistryAccess {
    * @return 0 while some may still be away; {@link Long#MAX_VALUE} without such a recent outage
    */
   public long sinceOutageNs(long minLengthNs) {
-    return member.sinceOutageNs.applyAsLong(minLengthNs);
+    return member.outages.sinceReturnNs(minLengthNs);
   }
 
   public List<Member> members() {

@@ -215,7 +215,7 @@ final class CheckSchedule {
       add(task, Math.max(task.removalNs(), nowNs + REMOVAL_RETRY_NS));
       return;
     }
-    long intervalNs = TimeUnit.MILLISECONDS.toNanos(probe.intervalMs());
+    long intervalNs = task.intervalNs();
     long dueNs;
     if (task.spread) {
       long missed = Math.max(0, nowNs - task.dueNs) / intervalNs;

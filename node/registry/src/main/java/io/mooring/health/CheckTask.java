@@ -1,5 +1,6 @@
 package io.mooring.health;
 
+import io.mooring.base.Check;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
@@ -32,6 +33,9 @@ final class CheckTask {
   /** Whether the latest probe has failed here, and passed on another member. */
   boolean overruled;
 
+  /** Whether a probe has had an answer since this member went on duty. */
+  boolean hasAnswered;
+
   /** Failures that have changed nothing, since the check was critical already. */
   int repeatedFailures;
 
@@ -51,6 +55,11 @@ final class CheckTask {
   /** Returns whether the check is critical because nothing came back from its instance. */
   boolean isKnownSilent() {
     return new Verdict(check.state(), check.reason()).isSilence();
+  }
+
+  /** Returns the interval of its probe. */
+  long intervalNs() {
+    return TimeUnit.MILLISECONDS.toNanos(Check.present(check.probe(), "no probe").intervalMs());
   }
 
   /** Returns when the check removes its instance, if it stays critical. */
@@ -83,6 +92,7 @@ final class CheckTask {
   void forgetResults(long nowNs) {
     criticalSinceNs = nowNs;
     overruled = false;
+    hasAnswered = false;
     passesInARow = 0;
     failuresInARow = 0;
   }

@@ -1,5 +1,7 @@
 package io.mooring.health;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.storage.Snapshot;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueCursor;
@@ -7,7 +9,9 @@ import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
+import io.mooring.outage.HoldPolicy;
 import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
@@ -17,13 +21,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the checks that are due, while this member leads or stands in for a leader that cannot.
  *
  * <pre>
- *   CheckSchedule ──► ProbeQueue ──► Prober ──► Witnesses ──► CheckTask ──► SilenceGuard ──► write
+ *   CheckSchedule ──► ProbeQueue ──► Prober ──► Witnesses ──► CheckTask ──► SilentChecks ──► write
  *   is it due?        is a slot      probe      repeat a      often enough  is the change
  *                     free?                     failure       in a row?     held?
  * </pre>
@@ -43,39 +48,42 @@ final class HealthChecker implements LeaderTask.Duty {
   private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Loop loop;
+  private final Clock clock;
   private final Catalogue catalogue;
   private final InstanceRegistrar registrar;
   private final ProbePolicy policy;
   private final Prober prober;
   private final CheckMeter meter;
   private final Witnesses witnesses;
-  private final SilenceGuard guard;
+  private final SilentChecks silent;
+  private final RegistryVerticle.Holds holds;
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
   private final CheckSchedule schedule;
   private final ProbeQueue queue = new ProbeQueue(OpenFiles.MAX_PROBES);
   private final LeaderTask leadership;
   private final List<Promise<Void>> awaitingIdle = new ArrayList<>();
-  private long skippedNs;
 
   HealthChecker(
       Loop loop,
       RegistryVerticle.Parts parts,
       InstanceRegistrar registrar,
       Prober prober,
-      SilenceGuard guard) {
+      SilentChecks silent) {
     this.loop = loop;
+    this.clock = parts.clock();
     this.catalogue = parts.catalogue();
     this.registrar = registrar;
     this.policy = parts.policy();
     this.prober = prober;
     this.meter = parts.meter();
     this.witnesses = new Witnesses(loop, parts.cluster());
-    this.guard = guard;
+    this.silent = silent;
+    this.holds = parts.holds();
     this.cursor = new CatalogueCursor(catalogue);
     this.nodeCursor = cursor.ofNodes();
     SplittableRandom random = new SplittableRandom(parts.cluster().memberId());
-    this.schedule = new CheckSchedule(cursor, nodeCursor, !policy.isOff(), random, guard::forget);
+    this.schedule = new CheckSchedule(cursor, nodeCursor, !policy.isOff(), random, silent::forget);
     Duties duties = parts.cluster().duties();
     this.leadership =
         new LeaderTask(loop, () -> duties.termOf(Duties.PROBES), this::periodNs, this);
@@ -95,7 +103,7 @@ final class HealthChecker implements LeaderTask.Duty {
   }
 
   private void wake() {
-    schedule.follow(nowNs());
+    schedule.follow(clock.nowNs());
     leadership.wake();
     if (queue.isEmpty()) {
       List<Promise<Void>> idle = List.copyOf(awaitingIdle);
@@ -104,20 +112,16 @@ final class HealthChecker implements LeaderTask.Duty {
     }
   }
 
-  private long nowNs() {
-    return loop.nowNs() + skippedNs;
-  }
-
   // The duty.
 
   @Override
   public void start() {
-    schedule.restart(nowNs());
+    schedule.restart(clock.nowNs());
   }
 
   @Override
   public Future<?> tick() {
-    long nowNs = nowNs();
+    long nowNs = clock.nowNs();
     schedule.follow(nowNs);
     for (CheckTask due; (due = schedule.pollDue(nowNs)) != null; ) {
       queue.add(due);
@@ -129,8 +133,8 @@ final class HealthChecker implements LeaderTask.Duty {
 
   @Override
   public void stop() {
-    queue.drain().forEach(task -> schedule.plan(task, nowNs(), Long.MAX_VALUE));
-    guard.clear();
+    queue.drain().forEach(task -> schedule.plan(task, clock.nowNs(), Long.MAX_VALUE));
+    silent.clear();
     meter.delayNs = 0;
   }
 
@@ -140,7 +144,7 @@ final class HealthChecker implements LeaderTask.Duty {
   }
 
   private long periodNs() {
-    boolean dueSoon = queue.hasWaiting() || schedule.hasDue(nowNs() + IDLE_NS);
+    boolean dueSoon = queue.hasWaiting() || schedule.hasDue(clock.nowNs() + IDLE_NS);
     return leadership.isOnDuty() && dueSoon ? TICK_NS : IDLE_NS;
   }
 
@@ -158,8 +162,7 @@ final class HealthChecker implements LeaderTask.Duty {
                 policy.warn("a health check keeps its status: " + done.cause().getMessage());
               }
               queue.release(task);
-              long holdEndsNs = guard.holdEndsNs(task);
-              schedule.plan(task, nowNs(), holdEndsNs > nowNs() ? holdEndsNs : Long.MAX_VALUE);
+              schedule.plan(task, clock.nowNs(), silent.holdEndsNs(task));
               if (!awaitingIdle.isEmpty()) {
                 loop.execute(this::wake);
               }
@@ -182,7 +185,7 @@ final class HealthChecker implements LeaderTask.Duty {
     if (!leadership.isOnDuty()) {
       return Future.succeededFuture(); // another member has taken over meanwhile
     }
-    guard.observe(task, own);
+    observe(task, own);
     if (!own.isCritical()) {
       task.overruled = false;
       return count(task, probe, own);
@@ -203,6 +206,15 @@ final class HealthChecker implements LeaderTask.Duty {
             });
   }
 
+  private void observe(CheckTask task, Verdict result) {
+    if (result.isSilence()) {
+      silent.observeSilence(task, schedule.follow(clock.nowNs()));
+    } else {
+      task.hasAnswered = true;
+      silent.forget(task);
+    }
+  }
+
   /** Decides whether another member repeats a probe that has failed here. */
   private boolean needsWitness(CheckTask task, Probe probe) {
     if (task.overruled) {
@@ -211,7 +223,7 @@ final class HealthChecker implements LeaderTask.Duty {
     if (!task.failsWithNext(probe)) {
       return false;
     }
-    boolean hasEffect = !task.isCritical() || task.isRemovalDue(nowNs());
+    boolean hasEffect = !task.isCritical() || task.isRemovalDue(clock.nowNs());
     // This member alone may be unable to reach an instance that has recovered.
     return hasEffect || ++task.repeatedFailures % SECOND_OPINION_EVERY == 0;
   }
@@ -221,17 +233,37 @@ final class HealthChecker implements LeaderTask.Duty {
     if (!leadership.isOnDuty()) {
       return Future.succeededFuture();
     }
-    guard.observe(task, result);
+    observe(task, result);
     if (!task.count(result, probe)) {
       return Future.succeededFuture();
     }
     if (result.state() == task.check.state()) {
       return removeIfDue(task);
     }
-    long intervalNs = TimeUnit.MILLISECONDS.toNanos(probe.intervalMs());
-    if (result.isSilence() && guard.holds(task, intervalNs, schedule.follow(nowNs()), nowNs())) {
-      return Future.succeededFuture();
+    if (!silent.mayBeHeld(task)) {
+      return write(task, result);
     }
+    return kindOf(task)
+        .compose(
+            kind ->
+                !leadership.isOnDuty() || silent.holds(task, kind)
+                    ? Future.succeededFuture()
+                    : write(task, result));
+  }
+
+  /** Looks in the store whether a lock depends on a check. */
+  private Future<HoldPolicy.Kind> kindOf(CheckTask task) {
+    String checkId = task.check.id();
+    Supplier<HoldPolicy.Kind> read =
+        () -> {
+          try (Snapshot store = holds.store().get()) {
+            return holds.dependents().kindOfProbe(catalogue.view(), store, task.instance, checkId);
+          }
+        };
+    return holds.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  private Future<Void> write(CheckTask task, Verdict result) {
     return edit(
         task,
         (stored, check) ->
@@ -241,10 +273,10 @@ final class HealthChecker implements LeaderTask.Duty {
   }
 
   private Future<Void> removeIfDue(CheckTask task) {
-    if (guard.protectsFromRemoval(task)) {
-      task.criticalSinceNs = nowNs();
+    if (silent.protectsFromRemoval(task)) {
+      task.criticalSinceNs = clock.nowNs();
     }
-    return task.isRemovalDue(nowNs())
+    return task.isRemovalDue(clock.nowNs())
         ? edit(task, (stored, check) -> check.state() == HealthCheck.State.CRITICAL ? null : stored)
         : Future.succeededFuture();
   }
@@ -266,17 +298,11 @@ final class HealthChecker implements LeaderTask.Duty {
         .mapEmpty();
   }
 
-  // The test kit's clock.
+  // What a test waits for.
 
-  /** Lets time pass at once, in as many steps as results in a row need, and runs what is due. */
-  Future<Void> skip(long ns) {
-    return idle().compose(idle -> skip(ns, schedule.isEmpty() ? 1 : schedule.longestStreak() + 1));
-  }
-
-  private Future<Void> skip(long ns, int steps) {
-    skippedNs += ns / steps;
-    return idle()
-        .compose(idle -> steps == 1 ? Future.succeededFuture() : skip(ns - ns / steps, steps - 1));
+  /** Returns how many rounds of probes change any status, with one more for its effects. */
+  int rounds() {
+    return schedule.isEmpty() ? 1 : schedule.longestStreak() + 1;
   }
 
   /** Returns a future for the moment at which nothing is running or due. */

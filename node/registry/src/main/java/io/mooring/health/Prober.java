@@ -11,6 +11,7 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.vertx.NettyChannel;
+import io.mooring.outage.PauseDetector;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
@@ -56,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes probes, each over a connection of its own. A timeout counts only the time in which this
- * member could have seen the answer (G2); see {@link StallMeter}. Confined to one loop.
+ * member could have seen the answer (G2); see {@link PauseDetector}. Confined to one loop.
  */
 final class Prober {
 
@@ -73,8 +74,10 @@ final class Prober {
   /** A gRPC health response has one number. */
   private static final int MAX_GRPC_BYTES = 1 << 10;
 
-  /** After a stall of this length a lost connection may be this member's doing. */
-  private static final long NOTABLE_STALL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  /** After a pause of this length a lost connection may be this member's doing. */
+  private static final long NOTABLE_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final long DETECTOR_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Each needs a client of Vert.x of its own. */
   private record Kind(boolean http2, boolean tls, boolean verify) {}
@@ -82,16 +85,19 @@ final class Prober {
   private final VertxLoop loop;
   private final Vertx vertx;
   private final ProbePolicy policy;
-  private final StallMeter stalls;
+  private final PauseDetector pauses;
   private final Map<Kind, HttpClientAgent> clients = new HashMap<>();
   private @Nullable NetClient sockets;
+
+  /** The detector has a timer only while this is above 0. */
+  private int attempts;
 
   /** The clients that it creates end with the verticle of the loop. */
   Prober(VertxLoop loop, ProbePolicy policy) {
     this.loop = loop;
     this.vertx = loop.context().owner();
     this.policy = policy;
-    this.stalls = new StallMeter(loop);
+    this.pauses = new PauseDetector(loop, DETECTOR_PERIOD_NS);
   }
 
   /** Returns the verdict within the probe's timeout, or fails with a {@link NotProbedException}. */
@@ -109,9 +115,9 @@ final class Prober {
     private int redirects;
     private boolean repeated;
 
-    // When it began, on the loop's clock and on the meter of stalls.
+    // When it began, on the loop's clock and in the sum of its pauses.
     private long startNs;
-    private long stalledAtStartNs;
+    private long pausedAtStartNs;
 
     Attempt(Probe probe) {
       first = probe;
@@ -119,33 +125,37 @@ final class Prober {
     }
 
     Future<Verdict> start() {
-      stalls.acquire();
+      if (attempts++ == 0) {
+        pauses.start(() -> {});
+      }
       begin();
       return result
           .future()
           .andThen(
               done -> {
                 cancelTimeout();
-                stalls.release();
+                if (--attempts == 0) {
+                  pauses.stop();
+                }
                 close();
               });
     }
 
     private void begin() {
       startNs = loop.nowNs();
-      stalledAtStartNs = stalls.stalledNs();
+      pausedAtStartNs = pauses.pausedNs();
       redirects = 0;
       awaitTimeout();
       send(first).onComplete(result::tryComplete, this::failed);
     }
 
-    private long stalledNs() {
-      return stalls.stalledNs() - stalledAtStartNs;
+    private long pausedNs() {
+      return pauses.pausedNs() - pausedAtStartNs;
     }
 
     private void awaitTimeout() {
       cancelTimeout();
-      long attentiveNs = loop.nowNs() - startNs - stalledNs();
+      long attentiveNs = loop.nowNs() - startNs - pausedNs();
       long remainingNs = TimeUnit.MILLISECONDS.toNanos(first.timeoutMs()) - attentiveNs;
       if (remainingNs > 0) {
         timeout = loop.timer(remainingNs, this::awaitTimeout);
@@ -180,8 +190,8 @@ final class Prober {
           || cause instanceof ChannelException
           || cause instanceof BindException) {
         result.tryFail(new NotProbedException("the member lacks sockets or lookups for probes"));
-      } else if (!repeated && !ConnectFailure.isRefused(cause) && stalledNs() >= NOTABLE_STALL_NS) {
-        // The timeouts of Vert.x and of the server have not allowed for the stall.
+      } else if (!repeated && !ConnectFailure.isRefused(cause) && pausedNs() >= NOTABLE_PAUSE_NS) {
+        // The timeouts of Vert.x and of the server have not allowed for the pause.
         repeated = true;
         close();
         begin();

@@ -3,17 +3,22 @@ package io.mooring.health;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
+import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Dangers;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.control.OrphanedControls;
 import io.mooring.catalogue.control.Reconciler;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.lease.GuardedPrefix;
 import io.mooring.machine.auth.Access;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.Outages;
+import io.mooring.read.ReaderPool;
 import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.MemberSurvey;
 import io.mooring.registry.leader.RegistrySettings;
@@ -24,6 +29,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,17 +42,30 @@ public final class RegistryVerticle extends VerticleBase {
    * What it works with.
    *
    * @param registrars creates the registrar of a loop
-   * @param guardedPrefixes those of the expiry guard
    */
   public record Parts(
+      Clock clock,
       MemberSurvey.Cluster cluster,
       Catalogue catalogue,
       ProbePolicy policy,
       Function<Loop, InstanceRegistrar> registrars,
       CheckMeter meter,
       RegistrySettings settings,
-      List<GuardedPrefix> guardedPrefixes,
+      Holds holds,
       Dangers dangers) {}
+
+  /**
+   * What it needs to hold probes.
+   *
+   * @param prefixes those of the expiry guard; without any, no probe is held
+   * @param store opens a snapshot, on a thread of the readers
+   */
+  public record Holds(
+      List<GuardedPrefix> prefixes,
+      Outages outages,
+      Dependents dependents,
+      ReaderPool readers,
+      Supplier<Snapshot> store) {}
 
   private record Started(
       Loop loop,
@@ -57,7 +76,7 @@ public final class RegistryVerticle extends VerticleBase {
       MemberSurvey survey) {}
 
   private final Parts parts;
-  private final SilenceGuard guard;
+  private final SilentChecks silent;
   private final Dangers.Danger settingsDiffer;
   private volatile @Nullable Started started;
 
@@ -66,8 +85,7 @@ public final class RegistryVerticle extends VerticleBase {
 
   public RegistryVerticle(Parts parts) {
     this.parts = parts;
-    this.guard =
-        new SilenceGuard(parts.guardedPrefixes, parts.meter, SilenceGuard.declareIn(parts.dangers));
+    this.silent = new SilentChecks(parts.clock, parts.holds, parts.meter, parts.dangers);
     this.settingsDiffer = MemberSurvey.declareIn(parts.dangers);
     if (!parts.policy.isOff()) {
       parts.cluster.duties().offer(Duties.PROBES);
@@ -84,7 +102,7 @@ public final class RegistryVerticle extends VerticleBase {
             loop,
             new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
             new OrphanedControls(loop, parts.catalogue, registrar),
-            new HealthChecker(loop, parts, registrar, prober, guard),
+            new HealthChecker(loop, parts, registrar, prober, silent),
             prober,
             new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));
     all.reconciler.start();
@@ -139,10 +157,23 @@ public final class RegistryVerticle extends VerticleBase {
   }
 
   /**
-   * Lets time pass at once for probes; completes when those that were due have had their effect.
+   * Finds out whether this member probes, and runs the probes that are due.
+   *
+   * @return how many rounds of probes a test must allow for any change of a status
    */
-  public Future<Void> skip(Loop caller, long ns) {
-    return onLoop(caller, all -> all.survey.refresh().compose(known -> all.checker.skip(ns)));
+  public Future<Integer> roundsOfProbes(Loop caller) {
+    return onLoop(
+        caller,
+        all ->
+            all.survey
+                .refresh()
+                .compose(known -> all.checker.idle())
+                .map(idle -> all.checker.rounds()));
+  }
+
+  /** Completes when the probes that are due have had their effect. */
+  public Future<Void> probed(Loop caller) {
+    return onLoop(caller, all -> all.checker.idle());
   }
 
   /** Completes when all that this member has applied has had its effect on the instances. */

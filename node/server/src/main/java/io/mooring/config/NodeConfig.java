@@ -1,7 +1,7 @@
 package io.mooring.config;
 
 import io.mooring.base.Check;
-import io.mooring.lease.GuardedPrefix;
+import io.mooring.outage.GuardedPrefix;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.mooring.member.control;
 
 import io.mooring.admission.DiskSpace;
 import io.mooring.base.Check;
+import io.mooring.eventloop.Clock;
 import io.mooring.log.FileStore;
 import io.mooring.member.Hooks;
 import io.mooring.member.peers.ClusterNetwork;
@@ -11,7 +12,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,8 +68,8 @@ final class Conditions implements Hooks {
   }
 
   @Override
-  public LongSupplier clock(LongSupplier real, TimeUnit unit) {
-    return () -> real.getAsLong() + unit.convert(aheadNs.get(), TimeUnit.NANOSECONDS);
+  public Clock clock() {
+    return new Clock(System::nanoTime, aheadNs::get);
   }
 
   void delaySyncs(Duration each) {

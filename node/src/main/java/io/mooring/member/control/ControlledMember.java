@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -239,25 +240,39 @@ public final class ControlledMember implements AutoCloseable {
   }
 
   /**
-   * Lets time pass at once for leases, tokens and automatic compaction, but not for Raft. Before
-   * the start it only sets the clock of tokens ahead. A paused member goes on when it resumes.
+   * Does what is due before the clock jumps, so that the time of a lease or a check that has just
+   * been added has begun. A paused member goes on when it resumes.
+   *
+   * @return into how many jumps to divide the time, so that probes fail often enough in a row
+   */
+  public CompletableFuture<Integer> prepareAdvance() {
+    return whileRunning(
+        running -> running.roundsOfProbes().compose(rounds -> running.settled().map(rounds)), 1);
+  }
+
+  /**
+   * Sets the member's clock ahead, also before the start. Raft does not go by it.
    *
    * @return on the leader its applied index, once the leases that have run out are revoked; 0 on
    *     other members, and on a leader that is deposed or stopped before
    */
   public CompletableFuture<Long> advance(Duration time) {
     conditions.advance(time);
+    return whileRunning(
+        running ->
+            running.settled().map(led -> led ? running.core().apply().view().appliedIndex() : 0),
+        0L);
+  }
+
+  private <T> CompletableFuture<T> whileRunning(
+      Function<RunningMember, Future<T>> work, T ifStopped) {
     RunningMember running = member.running();
     if (running == null) {
-      return CompletableFuture.completedFuture(0L);
+      return CompletableFuture.completedFuture(ifStopped);
     }
-    CompletableFuture<Long> index = new CompletableFuture<>();
-
-    running
-        .skip(time.toNanos())
-        .map(led -> led ? running.core().apply().view().appliedIndex() : 0)
-        .onComplete(index::complete, index::completeExceptionally);
-    return index.applyToEither(stopping, result -> result);
+    CompletableFuture<T> done = new CompletableFuture<>();
+    work.apply(running).onComplete(done::complete, done::completeExceptionally);
+    return done.applyToEither(stopping.thenApply(stopped -> ifStopped), result -> result);
   }
 
   /** Waits until the event loops have run the tasks that they have, unless they are paused. */

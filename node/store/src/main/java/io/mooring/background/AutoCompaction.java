@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.TimeoutPolicy;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
@@ -43,6 +44,7 @@ public final class AutoCompaction {
   private static final int SAMPLES_PER_INTERVAL = 10;
 
   private final Loop loop;
+  private final Clock clock;
   private final Consensus consensus;
   private final Proposals proposals;
   private final long memberId;
@@ -60,19 +62,27 @@ public final class AutoCompaction {
 
   private long lastRevision;
 
-  /** Skipped time that has not added up to an interval yet. */
-  private long skippedNs;
+  /** The end of the last interval that has had its check. */
+  private long checkedNs;
+
+  /** The revision when the clock was last read. */
+  private long seenRevision;
+
+  /** The compaction and the saving of the last check. */
+  private Future<?> checking = Future.succeededFuture();
 
   private boolean stopped;
 
   private AutoCompaction(
       Loop loop,
+      Clock clock,
       Consensus consensus,
       Proposals proposals,
       long memberId,
       boolean periodic,
       long retention) {
     this.loop = loop;
+    this.clock = clock;
     this.consensus = consensus;
     this.proposals = proposals;
     this.memberId = memberId;
@@ -82,14 +92,24 @@ public final class AutoCompaction {
 
   /** Keeps the history of a retention time. */
   public static AutoCompaction periodic(
-      Loop loop, Consensus consensus, Proposals proposals, long memberId, long retentionNs) {
-    return new AutoCompaction(loop, consensus, proposals, memberId, true, retentionNs);
+      Loop loop,
+      Clock clock,
+      Consensus consensus,
+      Proposals proposals,
+      long memberId,
+      long retentionNs) {
+    return new AutoCompaction(loop, clock, consensus, proposals, memberId, true, retentionNs);
   }
 
   /** Keeps a number of revisions. */
   public static AutoCompaction byRevision(
-      Loop loop, Consensus consensus, Proposals proposals, long memberId, long revisions) {
-    return new AutoCompaction(loop, consensus, proposals, memberId, false, revisions);
+      Loop loop,
+      Clock clock,
+      Consensus consensus,
+      Proposals proposals,
+      long memberId,
+      long revisions) {
+    return new AutoCompaction(loop, clock, consensus, proposals, memberId, false, revisions);
   }
 
   /**
@@ -113,9 +133,11 @@ public final class AutoCompaction {
           if (samples.isEmpty()) {
             sample();
           }
-          lastCompactionNs = loop.nowNs() - Math.max(0, samples.size() - 1) * intervalNs();
+          checkedNs = clock.nowNs();
+          seenRevision = consensus.view().revision();
+          lastCompactionNs = checkedNs - Math.max(0, samples.size() - 1) * intervalNs();
           pauseNs = retention;
-          loop.timer(intervalNs(), this::check);
+          loop.timer(intervalNs(), this::tick);
         });
   }
 
@@ -131,31 +153,19 @@ public final class AutoCompaction {
   }
 
   /**
-   * Lets time pass at once, as a test asks for. Any thread.
+   * Does what is due without waiting for the timer, as a test asks for. Any thread.
    *
    * @param caller the loop on which the future completes
-   * @return completes when a compaction that became due has ended, successfully or not
+   * @return completes when a compaction that is due has ended, successfully or not
    */
-  public Future<Void> skip(Loop caller, long ns) {
+  public Future<Void> settled(Loop caller) {
     Promise<Void> done = caller.promise();
-    loop.execute(() -> skip(ns).onComplete(ended -> done.complete()));
+    loop.execute(
+        () -> {
+          checkIfDue();
+          checking.onComplete(ended -> done.complete());
+        });
     return done.future();
-  }
-
-  private Future<?> skip(long ns) {
-    lastCompactionNs -= ns;
-    long intervals = (skippedNs + ns) / intervalNs();
-    skippedNs = (skippedNs + ns) % intervalNs();
-    if (intervals == 0) {
-      return Future.succeededFuture();
-    }
-    // Nothing is written in skipped time, so only the last of its checks matters.
-    for (long i = 1; periodic && i < intervals && i <= keptSamples(); i++) {
-      sample();
-    }
-    Future<?> compacted = compactIfDue();
-    sample();
-    return Future.join(compacted, save());
   }
 
   private long keptSamples() {
@@ -179,18 +189,31 @@ public final class AutoCompaction {
     return file == null ? Future.succeededFuture() : file.save(loop, intervalNs(), samples);
   }
 
-  private void check() {
+  private void tick() {
     if (!stopped) {
-      compactIfDue();
-      sample();
-      save();
-      loop.timer(intervalNs(), this::check);
+      checkIfDue();
+      loop.timer(Math.max(0, checkedNs + intervalNs() - clock.nowNs()), this::tick);
     }
+  }
+
+  /** After a pause or a jump of the clock, many intervals have ended. Only the last is checked. */
+  private void checkIfDue() {
+    long intervals = (clock.nowNs() - checkedNs) / intervalNs();
+    if (intervals > 0) {
+      checkedNs += intervals * intervalNs();
+      for (long i = 1; periodic && i < intervals && i <= keptSamples(); i++) {
+        addSample(seenRevision);
+      }
+      Future<?> compacted = compactIfDue();
+      sample();
+      checking = Future.join(compacted, save());
+    }
+    seenRevision = consensus.view().revision();
   }
 
   private Future<?> compactIfDue() {
     if (consensus.status().leaderId() == memberId) {
-      long nowNs = loop.nowNs();
+      long nowNs = checkedNs;
       if (!periodic) {
         return compact(consensus.view().revision() - retention, nowNs);
       }
@@ -211,7 +234,7 @@ public final class AutoCompaction {
         .propose(
             loop,
             Command.newBuilder().setByMember(true).setCompaction(request).build(),
-            nowNs + TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
+            loop.nowNs() + TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
         .onSuccess(
             outcome -> {
               if (outcome.refusal() == null || outcome.refusal() == EtcdError.COMPACTED) {

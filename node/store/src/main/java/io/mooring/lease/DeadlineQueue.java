@@ -2,12 +2,15 @@ package io.mooring.lease;
 
 import io.mooring.base.Check;
 import io.mooring.machine.lease.Lease;
+import io.mooring.outage.HoldPolicy;
+import io.mooring.outage.HoldPolicy.Pause;
 import it.unimi.dsi.fastutil.HashCommon;
 import it.unimi.dsi.fastutil.longs.Long2IntOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A timer queue of leases: {@link #schedule}, {@link #cancel} and {@link #poll}. Each lease has a
@@ -51,7 +54,7 @@ final class DeadlineQueue {
     final long[] grantIndex = new long[PAGE_SLOTS];
     final long[] ttlSeconds = new long[PAGE_SLOTS];
 
-    /** Without the {@link #grace}. */
+    /** Without the time that the {@link #pause} gives. */
     final long[] deadlineNs = new long[PAGE_SLOTS];
 
     final long[] dueNs = new long[PAGE_SLOTS];
@@ -68,7 +71,7 @@ final class DeadlineQueue {
   private int slotsUsed;
   private int firstFree = NOT_FOUND;
 
-  private PauseGrace grace = PauseGrace.NONE;
+  private Pause pause = Pause.NONE;
 
   DeadlineQueue() {
     clear();
@@ -154,7 +157,7 @@ final class DeadlineQueue {
       slots[i].defaultReturnValue(NOT_FOUND);
     }
     pages.clear();
-    grace = PauseGrace.NONE;
+    pause = Pause.NONE;
     size = 0;
     slotsUsed = 0;
     firstFree = NOT_FOUND;
@@ -203,39 +206,18 @@ final class DeadlineQueue {
   }
 
   /** Extends the deadlines that a pause has passed or come close to. Their leases stay due. */
-  void paused(long pauseNs, long nowNs, long maxGraceNs) {
-    grace = grace.after(pauseNs, nowNs, maxGraceNs);
+  void paused(long pauseNs, long nowNs, long arrivalNs) {
+    pause = pause.next(pauseNs, nowNs, arrivalNs);
   }
 
-  /**
-   * Brings all deadlines and due times closer, but none to before now. That keeps their order.
-   *
-   * @param cleared flags that all leases lose
-   * @return the ids of the leases whose deadline has come
-   */
-  LongArrayList skip(long ns, long nowNs, int cleared) {
-    LongArrayList over = new LongArrayList();
+  /** Clears some flags of all leases. */
+  void clearFlags(int flags) {
     for (int position = 0; position < size; position++) {
-      int slot = heap[position];
-      long deadlineNs = closer(deadlineNs(slot), ns, nowNs);
-      page(slot).deadlineNs[at(slot)] = deadlineNs;
-      page(slot).dueNs[at(slot)] = closer(dueNs(slot), ns, nowNs);
-      set(slot, cleared, false);
-      if (deadlineNs - nowNs <= 0) {
-        over.add(id(slot));
-      }
+      set(heap[position], flags, false);
     }
-    grace = PauseGrace.NONE; // it is in the deadlines
-    return over;
   }
 
-  private static long closer(long timeNs, long ns, long nowNs) {
-    return timeNs - Math.max(0, Math.min(ns, timeNs - nowNs));
-  }
-
-  /**
-   * Returns whether a lease is in the queue, with a deadline before any grace at or before a time.
-   */
+  /** Returns whether a lease is in the queue, with a deadline at or before a time. */
   boolean endsBy(long leaseId, long timeNs) {
     int slot = find(leaseId);
     return slot != NOT_FOUND && page(slot).deadlineNs[at(slot)] - timeNs <= 0;
@@ -250,7 +232,8 @@ final class DeadlineQueue {
   }
 
   long deadlineNs(int slot) {
-    return grace.extend(page(slot).deadlineNs[at(slot)], ttlSeconds(slot));
+    long ttlNs = TimeUnit.SECONDS.toNanos(ttlSeconds(slot));
+    return HoldPolicy.deadlineAfter(pause, page(slot).deadlineNs[at(slot)], ttlNs);
   }
 
   boolean has(int slot, int flag) {

@@ -1,30 +1,20 @@
 package io.mooring.lease;
 
-import org.jspecify.annotations.Nullable;
+import io.mooring.outage.Outages;
 
 /**
- * Settings of the expiry guard.
+ * What the lease clock needs to hold leases.
  *
  * @param percent share of all regularly renewed leases that may be lost together; 0 if only
  *     prefixes are guarded
  * @param minLeases number of leases that may be lost together whatever their share is
  * @param keys finds locks, and the keys under the guarded prefixes
- * @param outages those after which relayed leases get a grace; null for no grace
+ * @param outages the member's record, which the lease clock keeps up to date
  */
-public record GuardSettings(int percent, int minLeases, LeaseKeys keys, @Nullable Outages outages) {
-
-  /** Creates settings without a grace after outages. */
-  public GuardSettings(int percent, int minLeases, LeaseKeys keys) {
-    this(percent, minLeases, keys, null);
-  }
+public record GuardSettings(int percent, int minLeases, LeaseKeys keys, Outages outages) {
 
   /** Returns a server's settings. Small clusters need prefixes for the guard to hold anything. */
-  public static GuardSettings of(int percent, LeaseKeys keys) {
-    return new GuardSettings(percent, 1_000, keys);
-  }
-
-  /** Returns these settings with a grace after outages. */
-  public GuardSettings withGraceAfter(Outages observed) {
-    return new GuardSettings(percent, minLeases, keys, observed);
+  public static GuardSettings of(int percent, LeaseKeys keys, Outages outages) {
+    return new GuardSettings(percent, 1_000, keys, outages);
   }
 }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Looks up the keys of leases in batches, one batch at a time, so that the expiry guard occupies at
- * most one reader thread. Confined to the event loop of {@link ExpiryGuard}.
+ * most one reader thread. Confined to the event loop of {@link LateLeases}.
  *
  * @param <L> a lease; compared by identity
  */

@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
 import io.mooring.base.Limits;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
@@ -13,6 +14,9 @@ import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseTable;
+import io.mooring.outage.HoldPolicy;
+import io.mooring.outage.Outages;
+import io.mooring.outage.PauseDetector;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
 import io.mooring.raft.RaftStatus;
@@ -26,7 +30,9 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +59,8 @@ public final class LeaseExpiry implements LeaseSink {
   /** Remaining time of a lease that does not exist. */
   public static final long UNKNOWN = Long.MIN_VALUE;
 
+  private static final long SETTLE_POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
   private enum Kind {
     /** Renew leases; the results are those of {@link Lessor#renew}. */
     RENEW,
@@ -64,13 +72,16 @@ public final class LeaseExpiry implements LeaseSink {
    * A request that waits for a proof of leadership.
    *
    * @param ids the leases; frozen
-   * @param requestedNs when it was made, on the event loop's clock
+   * @param requestedNs when it was made, on the clock of the deadlines
+   * @param timeoutNs when it stops waiting for a leader, on the event loop's clock
    * @param reply gets one result per id
    */
   @SuppressWarnings("ArrayRecordComponent") // frozen, and identity is never compared
-  private record Request(Kind kind, long[] ids, long requestedNs, Reply<long[]> reply) {}
+  private record Request(
+      Kind kind, long[] ids, long requestedNs, long timeoutNs, Reply<long[]> reply) {}
 
   private final Loop loop;
+  private final Clock clock;
   private final Consensus consensus;
   private final long memberId;
   private final LeaseTiming timing;
@@ -91,11 +102,16 @@ public final class LeaseExpiry implements LeaseSink {
   private final ReplyBatch replies = new ReplyBatch();
   private final LeaseMeter meter = new LeaseMeter();
   private final Lessor lessor;
+  private final PauseDetector pauses;
   private final RevocationWaiters revocationWaiters;
   private ArrayDeque<Request> waiting = new ArrayDeque<>();
 
   /** The requests of the proof in flight. */
   private ArrayDeque<Request> proving = new ArrayDeque<>();
+
+  // The sums of the pauses and of the jumps that observeTime has seen.
+  private long pausedNs;
+  private long offsetNs;
 
   private long proofRequestedNs;
   private boolean proofInFlight;
@@ -106,48 +122,53 @@ public final class LeaseExpiry implements LeaseSink {
    * Prepares lease expiry; nothing runs before {@link #start}.
    *
    * @param loop the event loop that everything runs on
+   * @param clock that of the deadlines
    * @param proposals takes expiries and checkpoints
    * @param memberId this member's id
    * @param expiryNs returns the time that this member has spent on applying expiries so far
    */
   public LeaseExpiry(
       Loop loop,
+      Clock clock,
       Consensus consensus,
       Proposals proposals,
       long memberId,
       LeaseTiming timing,
       LongSupplier expiryNs) {
     this.loop = loop;
+    this.clock = clock;
     this.consensus = consensus;
     this.memberId = memberId;
     this.timing = timing;
     this.deltas = new Mailbox<>(loop, timing.maxWaiting(), this::onDeltas);
     this.requests = new Mailbox<>(loop, timing.maxWaiting(), this::onRequests);
-    this.lessor = new Lessor(loop, consensus, proposals, timing, meter, expiryNs);
+    this.lessor =
+        new Lessor(loop, clock, consensus, proposals, timing, meter, expiryNs, this::observeTime);
+    this.pauses = new PauseDetector(loop, timing.tickNs());
     this.revocationWaiters = new RevocationWaiters(replies, timing.maxWaiting());
   }
 
-  /** Turns the {@link ExpiryGuard expiry guard} on. To be called before the first tick. */
+  /** Lets the {@link HoldPolicy} hold leases. To be called before the first tick. */
   public void enableGuard(GuardSettings settings) {
     lessor.enableGuard(settings);
     outages = settings.outages();
   }
 
-  /** See {@link Outages#silentMembers}; 0 if there is no grace after outages. */
+  /** See {@link Outages#silentMembers}; 0 unless the guard is enabled. */
   public int silentMembers() {
     Outages observed = outages;
     return observed == null ? 0 : observed.silentMembers();
   }
 
-  /** See {@link Outages#sinceReturnNs}; no outage is known if there is no grace after them. */
-  public long sinceOutageNs(long minLengthNs) {
-    Outages observed = outages;
-    return observed == null ? Long.MAX_VALUE : observed.sinceReturnNs(minLengthNs);
-  }
-
   /** Starts the ticks. */
   public void start() {
-    loop.execute(this::tick);
+    loop.execute(
+        () -> {
+          if (!stopped) {
+            pauses.start(this::tick);
+            tick();
+          }
+        });
   }
 
   /** Stops the ticks, and fails all requests that wait. */
@@ -155,6 +176,7 @@ public final class LeaseExpiry implements LeaseSink {
     loop.execute(
         () -> {
           stopped = true;
+          pauses.stop();
           demote(EtcdError.STOPPED);
           waiting.forEach(request -> replies.fail(request.reply, EtcdError.STOPPED.exception()));
           waiting.clear();
@@ -202,7 +224,8 @@ public final class LeaseExpiry implements LeaseSink {
 
   private Future<long[]> submit(Loop caller, Kind kind, long[] ids) {
     Reply<long[]> reply = Reply.on(caller);
-    if (!requests.offer(new Request(kind, ids, loop.nowNs(), reply))) {
+    long timeoutNs = loop.nowNs() + timing.requestTimeoutNs();
+    if (!requests.offer(new Request(kind, ids, clock.nowNs(), timeoutNs, reply))) {
       reply.promise().fail(EtcdError.TOO_MANY_REQUESTS.exception());
     }
     return reply.promise().future();
@@ -240,7 +263,7 @@ public final class LeaseExpiry implements LeaseSink {
     private final Reply<long[]> reply;
     private final @Nullable NextExpiries selection;
     private final long term = lessor.term();
-    private final long nowNs = loop.nowNs();
+    private final long nowNs = clock.nowNs();
     private final LongArrayList pairs;
 
     RemainingTimes(Reply<long[]> reply, @Nullable NextExpiries selection) {
@@ -304,26 +327,34 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   /**
-   * Lets time pass at once for all leases, as a test asks for.
+   * Does what is due without waiting for the ticks, as a test asks for.
    *
    * @param caller the event loop on which the future completes
    * @return true when the leases that have run out are revoked here; false if this member does not
    *     lead, or has stopped leading before
    */
-  public Future<Boolean> skip(Loop caller, long ns) {
+  public Future<Boolean> settled(Loop caller) {
     Promise<Boolean> led = caller.promise();
-    loop.execute(() -> lessor.skipOutages(ns));
-    loop.execute(new TimeSkip(loop, lessor, this::catchUp, ns, led));
+    loop.execute(() -> settle(led, 0, () -> false));
     return led.future();
   }
 
-  /** Does now what the next tick would do about leases. Returns whether Raft says "leader". */
-  private boolean catchUp() {
+  /** Polls a {@link Lessor#settlement}; the term is 0 while a new leader keeps no deadlines yet. */
+  private void settle(Promise<Boolean> led, long term, BooleanSupplier settlement) {
     if (!stopped) {
       expireDue();
       replies.flush();
     }
-    return !stopped && consensus.status().leaderId() == memberId;
+    boolean leads = !stopped && consensus.status().leaderId() == memberId;
+    if (!leads || (term != 0 && term != lessor.term())) {
+      led.complete(false);
+    } else if (term == 0 && lessor.term() != 0) {
+      settle(led, lessor.term(), lessor.settlement());
+    } else if (settlement.getAsBoolean()) {
+      led.complete(true);
+    } else {
+      loop.timer(SETTLE_POLL_NS, () -> settle(led, term, settlement));
+    }
   }
 
   /** Returns the number of leases with a deadline; 0 unless leading. Only on the event loop. */
@@ -332,18 +363,39 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   private void tick() {
-    if (stopped) {
-      return;
-    }
     expireDue();
     long nowNs = loop.nowNs();
     revocationWaiters.sweep(nowNs, consensus.status().term(), consensus.view().leases());
     failStrandedRequests(nowNs);
     replies.flush();
-    loop.alignedTimer(timing.tickNs(), this::tick);
+  }
+
+  /**
+   * Looks whether this process has been paused, as by a signal or a hypervisor, or its clock has
+   * jumped. Called before anything is decided by a deadline, and at least once in each tick.
+   */
+  private void observeTime() {
+    if (clock.offsetNs() != offsetNs) {
+      offsetNs = clock.offsetNs();
+      lessor.jumped();
+    }
+    long pauseNs = pauses.pausedNs() - pausedNs;
+    pausedNs += pauseNs;
+    if (pauseNs > timing.electionTimeoutNs()) {
+      lessor.paused(pauseNs);
+      Outages observed = outages;
+      if (observed != null) {
+        observed.paused(pauseNs);
+      }
+    }
   }
 
   private void expireDue() {
+    observeTime();
+    Outages observed = outages;
+    if (observed != null) {
+      observed.observe();
+    }
     followLeadership();
     if (lessor.term() != 0) {
       // A load that is still running began before the changes were lost, so it has to end first.
@@ -433,13 +485,13 @@ public final class LeaseExpiry implements LeaseSink {
       return;
     }
     proofInFlight = true;
-    long requestedNs = loop.nowNs();
+    long requestedNs = clock.nowNs();
     ArrayDeque<Request> batch = waiting;
     proving = batch;
-    proofRequestedNs = requestedNs;
+    proofRequestedNs = loop.nowNs();
     waiting = new ArrayDeque<>();
     consensus
-        .linearizable(loop, requestedNs + timing.requestTimeoutNs())
+        .linearizable(loop, loop.nowNs() + timing.requestTimeoutNs())
         .onComplete(
             proof -> {
               if (proof.failed()) {
@@ -468,7 +520,7 @@ public final class LeaseExpiry implements LeaseSink {
       proofEnded();
       return;
     }
-    lessor.observePause();
+    observeTime();
     serveSome(batch);
     if (!batch.isEmpty()) {
       replies.flush();
@@ -529,7 +581,7 @@ public final class LeaseExpiry implements LeaseSink {
               } else if (term != lessor.term()) {
                 waitAgain(batch);
               } else {
-                lessor.observePause();
+                observeTime();
                 batch.forEach(request -> serve(request, lessor.slots(request.ids)));
               }
               replies.flush();
@@ -549,9 +601,9 @@ public final class LeaseExpiry implements LeaseSink {
     }
     bypassInFlight = true;
     long term = lessor.term();
-    long requestedNs = loop.nowNs();
+    long requestedNs = clock.nowNs();
     consensus
-        .unappliedCommands(loop, requestedNs + timing.requestTimeoutNs())
+        .unappliedCommands(loop, loop.nowNs() + timing.requestTimeoutNs())
         .onComplete(done -> bypassInFlight = false)
         .onSuccess(commands -> serveUnaffected(grantedOrRevoked(commands), term, requestedNs));
   }
@@ -574,7 +626,7 @@ public final class LeaseExpiry implements LeaseSink {
     if (term != lessor.term() || term != consensus.status().term()) {
       return;
     }
-    lessor.observePause();
+    observeTime();
     int leases = 0;
     for (ArrayDeque<Request> queue : List.of(proving, waiting)) {
       for (Iterator<Request> rest = queue.iterator();
@@ -624,7 +676,7 @@ public final class LeaseExpiry implements LeaseSink {
    */
   private void extendAndFail(ArrayDeque<Request> batch, long term, Throwable cause) {
     if (term == lessor.term()) {
-      lessor.observePause();
+      observeTime();
       for (Request request : batch) {
         if (request.kind == Kind.RENEW) {
           for (int slot : lessor.slots(request.ids)) {
@@ -657,7 +709,7 @@ public final class LeaseExpiry implements LeaseSink {
     Iterator<Request> all = waiting.iterator();
     while (all.hasNext()) {
       Request request = all.next();
-      if (otherLeads || nowNs - request.requestedNs >= timing.requestTimeoutNs()) {
+      if (otherLeads || nowNs - request.timeoutNs >= 0) {
         all.remove();
         replies.fail(request.reply, reason.exception());
       }

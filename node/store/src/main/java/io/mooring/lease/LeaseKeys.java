@@ -1,6 +1,8 @@
 package io.mooring.lease;
 
 import com.google.protobuf.ByteString;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.HoldPolicy;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -26,12 +28,10 @@ public interface LeaseKeys {
   /**
    * The keys of one lease.
    *
-   * @param hasLock whether one of them owns, or waits for, a lock or an election
-   * @param relayed whether it has keys, and all of them stand for heartbeats that a member receives
-   *     in another protocol and turns into renewals
+   * @param kind a lock if any key makes it one; relayed if it has keys, and all of them are
    * @param shares its keys under the {@link GuardedPrefix guarded prefixes}
    */
-  record Summary(boolean hasLock, boolean relayed, List<Share> shares) {}
+  record Summary(HoldPolicy.Kind kind, List<Share> shares) {}
 
   /**
    * Looks up leases in the current state. Never blocks.

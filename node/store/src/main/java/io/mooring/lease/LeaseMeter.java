@@ -29,7 +29,7 @@ public final class LeaseMeter {
     return expired.sum();
   }
 
-  /** Returns the number of leases that {@link ExpiryGuard} holds now, or will hold soon. */
+  /** Returns the number of leases that are held now, or will be held soon. */
   public int held() {
     return held;
   }

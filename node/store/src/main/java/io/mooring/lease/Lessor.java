@@ -6,11 +6,13 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.base.Check;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
+import io.mooring.outage.HoldPolicy.Pause;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
 import io.vertx.core.Future;
@@ -54,24 +56,26 @@ final class Lessor {
   /** The lease has been renewed in this term. */
   static final int RENEWED = 4;
 
-  /** {@link ExpiryGuard} saw the lease renewed regularly, and it does not run out. */
+  /** {@link LateLeases} saw the lease renewed regularly, and it does not run out. */
   static final int REGULAR = 8;
 
-  /** {@link ExpiryGuard} counts the lease among those that run out. */
+  /** {@link LateLeases} counts the lease among those that run out. */
   static final int RUNNING_OUT = 16;
 
   /** The lease is from before this term, and has not been renewed in it. */
   static final int INHERITED = 32;
 
   private final Loop loop;
+  private final Clock clock;
   private final Consensus consensus;
   private final Proposals proposals;
   private final LeaseTiming timing;
   private final LeaseMeter meter;
+  private final Runnable observeTime;
   private final CheckpointInterval checkpointInterval;
   private final BatchSize batchSize;
   private final DeadlineQueue queue = new DeadlineQueue();
-  private final ExpiryGuard guard;
+  private final LateLeases late;
 
   /** Number of renewals that wait for {@link #clearCheckpoints}, by lease id. */
   private final Long2IntOpenHashMap pinned = new Long2IntOpenHashMap();
@@ -93,9 +97,6 @@ final class Lessor {
   /** Whether another task will go on with the leases that are due. */
   private boolean continuing;
 
-  /** When this loop last looked at the clock. */
-  private long seenNs;
-
   /** Latest due time of a postponed lease. */
   private long lineNs;
 
@@ -106,27 +107,32 @@ final class Lessor {
    * Creates a lessor without leases.
    *
    * @param expiryNs see {@link LeaseExpiry}
+   * @param observeTime calls {@link #paused} or {@link #jumped} if either has just happened
    */
   Lessor(
       Loop loop,
+      Clock clock,
       Consensus consensus,
       Proposals proposals,
       LeaseTiming timing,
       LeaseMeter meter,
-      LongSupplier expiryNs) {
+      LongSupplier expiryNs,
+      Runnable observeTime) {
     this.loop = loop;
+    this.clock = clock;
+    this.observeTime = observeTime;
     this.consensus = consensus;
     this.proposals = proposals;
     this.timing = timing;
     this.meter = meter;
     this.checkpointInterval = new CheckpointInterval(timing.checkpointNs());
     this.batchSize = new BatchSize(expiryNs, timing.batchLeases());
-    this.guard = new ExpiryGuard(loop, queue, meter);
+    this.late = new LateLeases(clock, queue, meter);
   }
 
   /** See {@link LeaseExpiry#enableGuard}. */
   void enableGuard(GuardSettings settings) {
-    guard.enable(settings);
+    late.enable(settings);
   }
 
   /** Returns the term in which this member keeps deadlines, or 0. */
@@ -150,12 +156,6 @@ final class Lessor {
   /** Takes note of the current leader, 0 for none; called on every tick. */
   void observeLeader(long currentTerm, long leaderId) {
     checkpointInterval.observeLeader(currentTerm, leaderId, loop.nowNs());
-    guard.observeOutages();
-  }
-
-  /** Lets time pass at once for the outages, which a member also records while it follows. */
-  void skipOutages(long ns) {
-    guard.skipOutages(ns);
   }
 
   /**
@@ -167,10 +167,9 @@ final class Lessor {
     term = newTerm;
     revocationsInFlight = 0;
     checkpointInFlight = false;
-    provenNs = loop.nowNs();
+    provenNs = clock.nowNs();
     awaitsProof = false;
-    seenNs = loop.nowNs();
-    lineNs = seenNs;
+    lineNs = clock.nowNs();
     batchSize.begin();
     load(timing.electionTimeoutNs());
   }
@@ -181,7 +180,7 @@ final class Lessor {
     loading = null;
     queue.clear();
     pinned.clear();
-    guard.reset();
+    late.reset();
   }
 
   // Which leases exist.
@@ -226,10 +225,10 @@ final class Lessor {
   /** Adds a lease; {@code extraNs} is above 0 exactly for those of a new term. */
   private int add(Lease lease, long extraNs) {
     remove(lease.id());
-    int slot = queue.schedule(lease, loop.nowNs() + seconds(lease.effectiveSeconds()) + extraNs);
+    int slot = queue.schedule(lease, clock.nowNs() + seconds(lease.effectiveSeconds()) + extraNs);
     queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
     queue.set(slot, INHERITED, extraNs > 0);
-    guard.added(slot);
+    late.started(slot, clock.nowNs());
     scheduleNextLook(slot, extraNs);
     return slot;
   }
@@ -237,7 +236,7 @@ final class Lessor {
   private void remove(long leaseId) {
     int slot = queue.find(leaseId);
     if (slot != DeadlineQueue.NOT_FOUND) {
-      guard.removing(slot);
+      late.removing(slot);
       queue.cancel(leaseId);
     }
   }
@@ -324,14 +323,14 @@ final class Lessor {
     if (queue.has(slot, REVOKING)) {
       return LeaseExpiry.EXPIRING;
     }
-    long nowNs = loop.nowNs();
+    long nowNs = clock.nowNs();
     if (queue.deadlineNs(slot) - requestedNs <= 0) {
-      if (!guard.holds(slot, nowNs)) {
+      if (!isHeld(slot, nowNs)) {
         return LeaseExpiry.EXPIRING;
       }
-      guard.saved(slot, nowNs);
+      late.saved(slot, nowNs);
     }
-    guard.renewing(slot, nowNs);
+    late.renewing(slot, nowNs);
     queue.set(slot, RENEWED, true);
     queue.set(slot, INHERITED, false);
     long ttlSeconds = queue.ttlSeconds(slot);
@@ -339,7 +338,7 @@ final class Lessor {
     if (deadlineNs - queue.deadlineNs(slot) >= 0) { // what promote() added may reach further
       queue.extend(slot, deadlineNs);
     }
-    queue.dueBy(slot, guard.lookNs(slot));
+    queue.dueBy(slot, late.lookNs(slot));
     return ttlSeconds;
   }
 
@@ -348,16 +347,15 @@ final class Lessor {
     if (slot == DeadlineQueue.NOT_FOUND) {
       return LeaseExpiry.UNKNOWN;
     }
-    long nowNs = loop.nowNs();
+    long nowNs = clock.nowNs();
     long remainingNs = queue.deadlineNs(slot) - nowNs;
     return remainingNs < 0 && isHeld(slot, nowNs) ? 0 : remainingNs;
   }
 
   /** Returns the ids of leases that the guard keeps past their deadline, up to a limit. */
   long[] held(int limit) {
-    long nowNs = loop.nowNs();
-    return guard
-        .mayBeHeld()
+    long nowNs = clock.nowNs();
+    return late.mayBeHeld()
         .filter(slot -> queue.deadlineNs(slot) - nowNs < 0 && isHeld(slot, nowNs))
         .limit(limit)
         .mapToLong(queue::id)
@@ -366,7 +364,7 @@ final class Lessor {
 
   /** Returns whether a lease that is past its deadline is kept by the guard. */
   private boolean isHeld(int slot, long nowNs) {
-    return !queue.has(slot, REVOKING) && guard.holds(slot, nowNs);
+    return !queue.has(slot, REVOKING) && late.holdNs(slot, nowNs) > 0;
   }
 
   /** Returns whether a lease that can still be renewed may have a replicated remaining TTL. */
@@ -376,39 +374,39 @@ final class Lessor {
         && !queue.has(slot, REVOKING);
   }
 
-  /**
-   * Gives leases a {@link PauseGrace grace} if this process has stood still: a signal or a
-   * hypervisor may have stopped it. Called before anything is decided by a deadline, at least once
-   * in each tick.
-   */
-  void observePause() {
-    long nowNs = loop.nowNs();
-    long pauseNs = nowNs - seenNs - timing.tickNs();
-    seenNs = nowNs;
-    if (pauseNs > timing.electionTimeoutNs()) {
-      queue.paused(pauseNs, nowNs, timing.requestTimeoutNs());
+  /** Gives the leases back what a pause of this process has taken from them, see {@link Pause}. */
+  void paused(long pauseNs) {
+    if (term != 0) {
+      queue.paused(pauseNs, clock.nowNs(), timing.requestTimeoutNs());
     }
   }
 
   /**
-   * Lets time pass at once, see {@link TimeSkip}. The clock stays, so this is no pause; and the
-   * guard forgets which leases were renewed regularly, so it is no mass expiry either. Only the
-   * grace after an outage of the cluster goes on.
-   *
-   * @return tells whether the leases that have run out are revoked, and the checkpoints that became
-   *     due are replicated
+   * Forgets which leases were renewed regularly, since a jump of the clock is no loss of clients.
+   * Only the grace after an outage of the cluster goes on.
    */
-  BooleanSupplier skip(long ns) {
-    observePause();
+  void jumped() {
+    late.forgetStates();
+    queue.clearFlags(RENEWED | REGULAR | RUNNING_OUT);
+  }
+
+  /**
+   * Returns a test of whether the leases that have run out by now are revoked or held, and the
+   * checkpoints that are due by now are replicated.
+   */
+  BooleanSupplier settlement() {
+    long nowNs = clock.nowNs();
+    LongArrayList over = new LongArrayList();
     LeaseTable table = consensus.view().leases();
     for (TreeCursor<Lease> all = table.cursor(); all.next(); ) {
-      slot(table, all.value().id()); // the news of a grant may still be on its way
+      long id = all.value().id();
+      slot(table, id); // the news of a grant may still be on its way
+      if (queue.endsBy(id, nowNs)) {
+        over.add(id);
+      }
     }
-    long nowNs = loop.nowNs();
-    guard.forgetStates();
-    LongArrayList over = queue.skip(ns, nowNs, RENEWED | REGULAR | RUNNING_OUT);
     return () -> {
-      over.removeIf(id -> !queue.endsBy(id, nowNs) || isHeld(queue.find(id), loop.nowNs()));
+      over.removeIf(id -> !queue.endsBy(id, nowNs) || isHeld(queue.find(id), clock.nowNs()));
       return over.isEmpty() && !checkpointInFlight && !queue.isDue(nowNs);
     };
   }
@@ -435,10 +433,10 @@ final class Lessor {
 
   /** Schedules a lease for its next checkpoint, unless something else comes first. */
   private void scheduleNextLook(int slot, long extraNs) {
-    queue.dueAt(slot, guard.lookNs(slot));
+    queue.dueAt(slot, late.lookNs(slot));
     if (hasCheckpoints(slot)) {
-      long nowNs = loop.nowNs();
-      queue.dueBy(slot, nowNs + checkpointInterval.ns(nowNs) + extraNs);
+      long nowNs = clock.nowNs();
+      queue.dueBy(slot, nowNs + checkpointInterval.ns(loop.nowNs()) + extraNs);
     }
   }
 
@@ -449,21 +447,21 @@ final class Lessor {
   /** Proposes revocations and checkpoints for the leases that are due, as far as limits allow. */
   void processDue() {
     Check.that(term != 0, "expiry without leading (P21)", term);
-    observePause();
+    observeTime.run();
     if (consensus.status().term() != term) {
       return; // the next tick will demote this member
     }
     awaitsProof = false;
     DueLeases due = new DueLeases();
-    queue.poll(loop.nowNs(), timing.turnLeases(), due);
-    guard.review(loop.nowNs());
+    queue.poll(clock.nowNs(), timing.turnLeases(), due);
+    late.review(clock.nowNs());
     if (!due.expired.isEmpty()) {
       proposeExpiry(due.expired);
     }
     if (!due.checkpoints.isEmpty()) {
       proposeCheckpoint(due.checkpoints);
     }
-    if (!due.mustWait && !continuing && queue.isDue(loop.nowNs())) {
+    if (!due.mustWait && !continuing && queue.isDue(clock.nowNs())) {
       continuing = true;
       loop.execute(this::continueDue); // after the renewals that have arrived
     }
@@ -496,7 +494,7 @@ final class Lessor {
       } else if (queue.find(lease) != slot) {
         // The id was revoked and granted again: this deadline belongs to the older lease (P18).
         add(lease, 0);
-      } else if (guard.beginsToRunOut(slot, nowNs)) {
+      } else if (late.beginsToRunOut(slot, nowNs)) {
         scheduleNextLook(slot, 0);
       } else if (queue.deadlineNs(slot) - nowNs > 0) {
         checkpoint(slot, lease, nowNs, checkpoints);
@@ -519,14 +517,15 @@ final class Lessor {
       if (revocationsInFlight >= timing.proposalsInFlight()) {
         return false; // continues when a proposal completes
       }
-      if (isHeld(slot, nowNs)) {
-        queue.dueAt(slot, endOfLine(nowNs));
-        queue.dueBy(slot, guard.holdEndNs(slot, nowNs));
-        return true;
-      }
-      if (!queue.has(slot, REVOKING) && guard.awaitsKeys(slot, nowNs)) {
-        queue.dueAt(slot, endOfLine(nowNs));
-        return true;
+      if (!queue.has(slot, REVOKING)) {
+        long holdNs = late.holdNs(slot, nowNs);
+        if (holdNs > 0 || late.awaitsKeys(slot, nowNs)) {
+          queue.dueAt(slot, endOfLine(nowNs));
+          if (holdNs > 0) {
+            queue.dueBy(slot, nowNs + holdNs);
+          }
+          return true;
+        }
       }
       expired.add(queue.id(slot));
       queue.set(slot, REVOKING, true);
@@ -558,7 +557,7 @@ final class Lessor {
   private void expiryCompleted(List<Long> ids, boolean applied) {
     // The machine revokes as many leases as fit into one command: the others are due at once.
     // After a failure all of them are due a little later.
-    long retryNs = loop.nowNs() + (applied ? 0 : timing.tickNs());
+    long retryNs = clock.nowNs() + (applied ? 0 : timing.tickNs());
     LeaseTable table = consensus.view().leases();
     int revoked = 0;
     for (long id : ids) {
@@ -585,10 +584,10 @@ final class Lessor {
 
   private void checkpoint(int slot, Lease lease, long nowNs, List<LeaseCheckpoint> checkpoints) {
     if (!hasCheckpoints(slot)) {
-      queue.dueAt(slot, guard.lookNs(slot)); // it was renewed
+      queue.dueAt(slot, late.lookNs(slot)); // it was renewed
       return;
     }
-    long intervalNs = checkpointInterval.ns(nowNs);
+    long intervalNs = checkpointInterval.ns(loop.nowNs());
     long remainingNs = queue.deadlineNs(slot) - nowNs;
     // A lease that is renewed regularly needs no checkpoint: its next renewal would reset it.
     boolean renewedRecently =
@@ -602,7 +601,7 @@ final class Lessor {
           LeaseCheckpoint.newBuilder().setID(lease.id()).setRemainingTTL(remainingSeconds).build());
       queue.set(slot, CHECKPOINTED, true); // even a proposal that seems to fail may be applied
     }
-    queue.dueAt(slot, guard.lookNs(slot));
+    queue.dueAt(slot, late.lookNs(slot));
     queue.dueBy(slot, wanted && mustWait ? endOfLine(nowNs) : nowNs + intervalNs);
   }
 

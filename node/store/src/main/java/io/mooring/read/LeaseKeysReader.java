@@ -5,17 +5,20 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.TableCursor;
 import io.mooring.eventloop.Loop;
-import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseRows;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.HoldPolicy.Kind;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** Reads the keys of leases on a reader thread, for the expiry guard. */
@@ -25,30 +28,30 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final ReaderPool readers;
   private final Supplier<View> view;
   private final List<GuardedPrefix> prefixes;
-  private final Predicate<ByteString> isRelayed;
+  private final BiFunction<Snapshot, ByteString, Kind> kindOfKey;
 
-  /** Creates a reader for which no lease is relayed. */
+  /** Creates a reader that knows no keys of the registry. */
   public LeaseKeysReader(
       Loop loop, ReaderPool readers, Supplier<View> view, List<GuardedPrefix> prefixes) {
-    this(loop, readers, view, prefixes, key -> false);
+    this(loop, readers, view, prefixes, (snapshot, key) -> Kind.LEASE);
   }
 
   /**
    * Creates the reader of the lease clock's loop, where its futures complete.
    *
-   * @param isRelayed tests a key for {@link Summary#relayed}, on a reader thread
+   * @param kindOfKey returns the kind of a lease that has only this key, on a reader thread
    */
   public LeaseKeysReader(
       Loop loop,
       ReaderPool readers,
       Supplier<View> view,
       List<GuardedPrefix> prefixes,
-      Predicate<ByteString> isRelayed) {
+      BiFunction<Snapshot, ByteString, Kind> kindOfKey) {
     this.loop = loop;
     this.readers = readers;
     this.view = view;
     this.prefixes = prefixes;
-    this.isRelayed = isRelayed;
+    this.kindOfKey = kindOfKey;
   }
 
   @Override
@@ -69,16 +72,12 @@ public final class LeaseKeysReader implements LeaseKeys {
 
   private Summary summarize(Snapshot snapshot, long leaseId, Map<Group, Long> groupKeys) {
     ByteString lockSuffix = lockSuffix(leaseId);
-    boolean hasLock = false;
-    boolean hasKeys = false;
-    boolean allRelayed = true;
+    Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     Map<Group, Integer> ownKeys = new LinkedHashMap<>();
     try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, LeaseRows.nothing(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
-        hasLock |= key.endsWith(lockSuffix);
-        hasKeys = true;
-        allRelayed = allRelayed && isRelayed.test(key);
+        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : kindOfKey.apply(snapshot, key));
         for (GuardedPrefix rule : prefixes) {
           ByteString prefix = rule.groupOf(key);
           if (prefix != null) {
@@ -92,7 +91,14 @@ public final class LeaseKeysReader implements LeaseKeys {
         (group, keys) ->
             shares.add(
                 new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
-    return new Summary(hasLock, hasKeys && allRelayed, List.copyOf(shares));
+    return new Summary(kindOf(kinds), List.copyOf(shares));
+  }
+
+  private static Kind kindOf(Set<Kind> ofKeys) {
+    if (ofKeys.contains(Kind.LOCK)) {
+      return Kind.LOCK;
+    }
+    return ofKeys.size() == 1 ? ofKeys.iterator().next() : Kind.LEASE;
   }
 
   /**

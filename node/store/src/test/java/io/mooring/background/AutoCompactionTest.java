@@ -40,13 +40,14 @@ class AutoCompactionTest {
 
   private AutoCompaction periodic(long retentionNs) {
     AutoCompaction compaction =
-        AutoCompaction.periodic(member.loop, member, member, member.id, retentionNs);
+        AutoCompaction.periodic(member.loop, member.clock, member, member, member.id, retentionNs);
     compaction.start();
     return compaction;
   }
 
   private void byRevision(long revisions) {
-    AutoCompaction.byRevision(member.loop, member, member, member.id, revisions).start();
+    AutoCompaction.byRevision(member.loop, member.clock, member, member, member.id, revisions)
+        .start();
   }
 
   private void put() {
@@ -112,7 +113,8 @@ class AutoCompactionTest {
               return true;
             });
     AutoCompaction compaction =
-        AutoCompaction.periodic(member.loop, member, member, member.id, retentionNs).savingTo(file);
+        AutoCompaction.periodic(member.loop, member.clock, member, member, member.id, retentionNs)
+            .savingTo(file);
     compaction.start();
     return compaction;
   }

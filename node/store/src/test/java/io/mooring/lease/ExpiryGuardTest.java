@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.Loss;
 import io.mooring.read.LeaseKeysReader;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -31,7 +33,7 @@ class ExpiryGuardTest {
   private static final int INSTANCES = 20;
   private static final int LEASES = 5 * INSTANCES;
   private static final int MIN_LEASES = 10;
-  private static final int RETURN_SECONDS = (int) (ExpiryHold.RETURN_NS / SECOND);
+  private static final int RETURN_SECONDS = (int) (Loss.RETURN_NS / SECOND);
 
   private static final LongPredicate NONE = upTo(0);
   private static final LongPredicate ONE_SERVICE = upTo(INSTANCES);
@@ -60,7 +62,7 @@ class ExpiryGuardTest {
       LeaseKeys keys = new LeaseKeysReader(member.loop, this::offerRead, member::view, prefixes);
       if (!rule.equals("off")) {
         int percent = prefixes.isEmpty() ? Integer.parseInt(rule) : 0;
-        member.expiry.enableGuard(new GuardSettings(percent, MIN_LEASES, keys));
+        member.expiry.enableGuard(new GuardSettings(percent, MIN_LEASES, keys, member.outages));
       }
     }
     world.lead(1);
@@ -368,14 +370,13 @@ class ExpiryGuardTest {
   void skippedTimeIsNeitherAnOutageNorAPause(String rule) {
     startAndRenew(rule);
 
-    Future<Boolean> partly = leases().skip(world.client, 10 * SECOND);
+    Future<Boolean> partly = world.jump(10 * SECOND);
     world.sim.advance(SECOND);
     assertThat(partly.result()).isTrue();
     assertThat(world.expired).isEmpty();
 
-    world.promisedUntilNs.clear(); // they were made by the clock, which does not move
-    Future<Integer> expired =
-        leases().skip(world.client, 50 * SECOND).map(led -> world.expired.size());
+    world.promisedUntilNs.clear(); // they were made by the loop's time, which does not jump
+    Future<Integer> expired = world.jump(50 * SECOND).map(led -> world.expired.size());
     world.sim.advance(SECOND);
     assertThat(expired.result()).isEqualTo(LEASES);
   }

@@ -73,7 +73,10 @@ class LeaseTurnTest {
           return true;
         };
     member.expiry.enableGuard(
-        GuardSettings.of(15, new LeaseKeysReader(member.loop, readers, member::view, List.of())));
+        GuardSettings.of(
+            15,
+            new LeaseKeysReader(member.loop, readers, member::view, List.of()),
+            member.outages));
     world.lead(1);
     renewAll(world, member);
     world.sim.advance(35 * SECOND);

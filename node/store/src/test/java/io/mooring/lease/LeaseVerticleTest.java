@@ -2,6 +2,7 @@ package io.mooring.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.eventloop.Clock;
 import io.mooring.machine.Commands;
 import io.mooring.net.http.DirectConsensus;
 import io.mooring.raft.Consensus;
@@ -35,6 +36,7 @@ class LeaseVerticleTest {
             new LeaseVerticle.Tasks(
                 new LeaseExpiry(
                     loop,
+                    Clock.SYSTEM,
                     consensus,
                     consensus,
                     MEMBER,
@@ -106,6 +108,7 @@ class LeaseVerticleTest {
                 new LeaseVerticle.Tasks(
                     new LeaseExpiry(
                         loop,
+                        Clock.SYSTEM,
                         consensus,
                         consensus,
                         MEMBER,

@@ -9,6 +9,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.apply.LeaseDelta;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.Commands;
@@ -17,6 +18,7 @@ import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.InlineReadBudget;
+import io.mooring.outage.Outages;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
@@ -36,6 +38,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +50,16 @@ public final class LeaseWorld {
 
   public static final long MS = 1_000_000;
   public static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+  private static final List<io.mooring.api.etcdserverpb.Member> MEMBERS =
+      LongStream.rangeClosed(1, 3)
+          .mapToObj(
+              id ->
+                  io.mooring.api.etcdserverpb.Member.newBuilder()
+                      .setID(id)
+                      .addClientURLs("http://member")
+                      .build())
+          .toList();
 
   public final SimScheduler sim;
   public final Random random;
@@ -98,6 +111,9 @@ public final class LeaseWorld {
   public long revocationNs;
 
   private long expiryNs;
+
+  /** How far the clocks of the members are ahead of their loops. */
+  private long aheadNs;
 
   /** How much longer than usual consensus takes for each proposal. */
   public long extraProposalNs;
@@ -216,19 +232,35 @@ public final class LeaseWorld {
     return view;
   }
 
+  /** Lets the clocks jump as the test kit does, and returns {@link LeaseExpiry#settled}. */
+  public Future<Boolean> jump(long ns) {
+    LeaseExpiry leases = members.get((int) leader - 1).expiry;
+    return leases
+        .settled(client)
+        .compose(
+            led -> {
+              aheadNs += ns;
+              return leases.settled(client);
+            });
+  }
+
   /** A member: its lease expiry, and its access to consensus. */
   public final class Member implements Consensus {
 
     public final long id;
     public final SimScheduler.SimLoop loop;
+    public final Clock clock;
     public final LeaseExpiry expiry;
+    public final Outages outages;
     public final int maxWaiting;
     private @Nullable View lagging;
 
     Member(long id, LeaseTiming timing) {
       this.id = id;
       this.loop = sim.loop("background-" + id);
-      this.expiry = new LeaseExpiry(loop, this, this, id, timing, () -> expiryNs);
+      this.clock = new Clock(loop::nowNs, () -> aheadNs);
+      this.expiry = new LeaseExpiry(loop, clock, this, this, id, timing, () -> expiryNs);
+      this.outages = new Outages(clock, this, links, () -> MEMBERS, id, 2 * SECOND);
       this.maxWaiting = timing.maxWaiting();
     }
 

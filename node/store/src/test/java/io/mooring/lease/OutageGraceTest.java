@@ -3,15 +3,14 @@ package io.mooring.lease;
 import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
+import io.mooring.outage.HoldPolicy.Kind;
+import io.mooring.outage.Outages;
 import io.mooring.read.LeaseKeysReader;
 import io.vertx.core.Future;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,14 +32,8 @@ class OutageGraceTest {
   private static final long MIXED = 4;
   private static final long WITHOUT_KEYS = 5;
 
-  private static final List<Member> MEMBERS =
-      LongStream.rangeClosed(1, 3)
-          .mapToObj(id -> Member.newBuilder().setID(id).addClientURLs("http://member").build())
-          .toList();
-
   @TempDir Path directory;
   private LeaseWorld world;
-  private final List<Outages> outages = new ArrayList<>();
 
   @BeforeEach
   void start() {
@@ -76,11 +69,9 @@ class OutageGraceTest {
             },
             member::view,
             List.of(),
-            key -> key.toStringUtf8().startsWith("/relayed/"));
-    Outages own =
-        new Outages(member.loop, member, world.links, () -> MEMBERS, member.id, 2 * SECOND);
-    outages.add(own);
-    member.expiry.enableGuard(GuardSettings.of(0, keys).withGraceAfter(own));
+            (store, key) ->
+                key.toStringUtf8().startsWith("/relayed/") ? Kind.RELAYED_LEASE : Kind.LEASE);
+    member.expiry.enableGuard(GuardSettings.of(0, keys, member.outages));
   }
 
   private void attach(String key, long leaseId) {
@@ -122,7 +113,7 @@ class OutageGraceTest {
     world.unreachable.add(3L);
     run(TTL);
     assertThat(world.expired).containsExactlyInAnyOrder(PLAIN, MIXED, WITHOUT_KEYS);
-    assertThat(outages.get(0).silentMembers()).isOne();
+    assertThat(world.members.get(0).outages.silentMembers()).isOne();
 
     run(180);
     assertThat(leases().meter().held()).isEqualTo(2);
@@ -222,14 +213,14 @@ class OutageGraceTest {
   }
 
   private void skip(int seconds) {
-    Future<Boolean> led = leases().skip(world.client, seconds * SECOND);
+    Future<Boolean> led = world.jump(seconds * SECOND);
     run(1);
     assertThat(led.result()).isTrue();
   }
 
   @Test
   void followersKnowSinceWhenTheClientsOfALongOutageAreBack() {
-    Outages follower = outages.get(1);
+    Outages follower = world.members.get(1).outages;
     world.unreachable.add(3L);
     run(50);
     assertThat(follower.sinceReturnNs(60 * SECOND)).isEqualTo(Long.MAX_VALUE);

@@ -20,9 +20,9 @@ import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.GuardSettings;
-import io.mooring.lease.GuardedPrefix;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseTiming;
@@ -34,6 +34,8 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.Outages;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Committed;
@@ -266,6 +268,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     leases =
         new LeaseExpiry(
             backgroundLoop,
+            Clock.of(backgroundLoop),
             raft,
             new Admission(admission, 0),
             member.id,
@@ -305,9 +308,30 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     if (guard != Settings.Guard.OFF) {
       boolean ofAll = guard == Settings.Guard.ALL_LEASES;
       List<GuardedPrefix> prefixes = ofAll ? List.of() : List.of(Registry.SERVICES);
-      LeaseKeys keys = new LeaseKeysReader(backgroundLoop, this::offerRead, raft::view, prefixes);
-      leases.enableGuard(new GuardSettings(ofAll ? 15 : 0, 2, keys));
+      LeaseKeys keys =
+          new LeaseKeysReader(
+              backgroundLoop,
+              this::offerRead,
+              raft::view,
+              prefixes,
+              (store, key) -> Registry.kindOf(key));
+      Outages outages =
+          new Outages(
+              Clock.of(backgroundLoop),
+              raft,
+              raft.links(),
+              this::membersWithClients,
+              member.id,
+              2 * Settings.SECOND);
+      leases.enableGuard(new GuardSettings(ofAll ? 15 : 0, 2, keys, outages));
     }
+  }
+
+  /** Simulated members publish no URLs, but all of them have clients. */
+  private List<io.mooring.api.etcdserverpb.Member> membersWithClients() {
+    return raft.view().members().list().stream()
+        .map(each -> each.toBuilder().addClientURLs("simulated").build())
+        .toList();
   }
 
   /** Returns limits so small that runs reach every one of them. */

@@ -16,13 +16,17 @@ import java.util.List;
  * the limits of the expiry guard (L11). While faults occur no member can keep such a limit, so this
  * runs after them.
  *
- * <p>One instance has a lock, and one renews only once. During the hold, leadership is transferred
- * in some runs, and in others a few instances come back for a single renewal.
+ * <p>One instance has a lock, and one renews only once. Every other one is relayed, these two as
+ * well. During the hold, leadership is transferred in some runs, and in others a few instances come
+ * back for a single renewal.
  */
 final class OutageCheck {
 
-  /** The bound of the guard, as docs/leases.md states it. */
+  /** The bound of the guard, as docs/outages.md states it. */
   private static final long HOLD_NS = 5 * TTL_NS;
+
+  /** The bound of a grace, and a tenth more for a slow clock. */
+  private static final long GRACE_NS = 330 * Settings.SECOND;
 
   /** For an election, slow disks and clocks, and the way of the last renewal. */
   private static final long SLACK_NS = 5 * Settings.SECOND;
@@ -34,14 +38,23 @@ final class OutageCheck {
   private static final class Instance {
     final Granted lease;
 
+    /** Whether all of its keys are relayed. */
+    boolean relayed;
+
     /** When it was renewed last, or when a leader started it again. */
     long startedNs;
 
     /** Why the guard must not hold it; empty if it may. */
     String exempt = "";
 
-    Instance(Granted lease, long startedNs) {
+    /**
+     * Whether a new leader has inherited it, who must count the outages before its last renewal.
+     */
+    boolean inherited;
+
+    Instance(Granted lease, boolean relayed, long startedNs) {
       this.lease = lease;
+      this.relayed = relayed;
       this.startedNs = startedNs;
     }
   }
@@ -71,8 +84,9 @@ final class OutageCheck {
   }
 
   private void register(Granted lease) {
-    instances.add(new Instance(lease, world.nowNs()));
-    lease.attach(SERVICE + lease.id);
+    boolean relayed = instances.size() % 2 == 0 || instances.size() == INSTANCES - 1;
+    instances.add(new Instance(lease, relayed, world.nowNs()));
+    lease.attach((relayed ? Registry.RELAYED : SERVICE) + lease.id);
   }
 
   private void renewRegularly() {
@@ -89,6 +103,7 @@ final class OutageCheck {
     instances.subList(0, INSTANCES - 1).forEach(this::renew);
     if (world.reference.changes().stream().anyMatch(change -> change.key().equals(lock))) {
       locker.exempt = "it has a lock";
+      locker.relayed = false;
     }
   }
 
@@ -121,6 +136,7 @@ final class OutageCheck {
         for (Instance instance : instances) {
           instance.startedNs = world.nowNs();
           instance.exempt = "this leader has never seen it renewed";
+          instance.inherited = true;
         }
       }
       instances.forEach(this::check);
@@ -129,9 +145,11 @@ final class OutageCheck {
 
   private void check(Instance instance) {
     long lateNs = world.nowNs() - instance.startedNs - TTL_NS;
-    boolean mayBeHeld = instance.exempt.isEmpty();
+    boolean hasGrace = instance.relayed && instance.inherited;
+    boolean mayBeHeld = hasGrace || instance.exempt.isEmpty();
+    long holdNs = hasGrace ? GRACE_NS : HOLD_NS;
     that(
-        instance.lease.goneNs() != null || lateNs <= (mayBeHeld ? HOLD_NS : 0) + SLACK_NS,
+        instance.lease.goneNs() != null || lateNs <= (mayBeHeld ? holdNs : 0) + SLACK_NS,
         () ->
             "L11 lease %d exists %d ms after its TTL, although %s"
                 .formatted(

@@ -1,6 +1,8 @@
 package io.mooring.sim.cluster;
 
-import io.mooring.lease.GuardedPrefix;
+import com.google.protobuf.ByteString;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.HoldPolicy.Kind;
 import io.mooring.sim.KeySpace;
 import io.mooring.sim.cluster.LeaseHistory.Granted;
 import java.util.ArrayList;
@@ -16,6 +18,9 @@ final class Registry {
   static final String SERVICE = "services/pay/";
   static final GuardedPrefix SERVICES = new GuardedPrefix(KeySpace.bytes("services/"), true, 30);
 
+  /** Instances whose heartbeats a member relays, and which get the grace after an outage. */
+  static final String RELAYED = SERVICE + "relayed-";
+
   static final int INSTANCES = 8;
   static final int TTL_SECONDS = 3;
   static final long TTL_NS = TTL_SECONDS * Settings.SECOND;
@@ -29,6 +34,10 @@ final class Registry {
   Registry(World world) {
     this.world = world;
     this.random = world.random.split();
+  }
+
+  static Kind kindOf(ByteString key) {
+    return key.startsWith(KeySpace.bytes(RELAYED)) ? Kind.RELAYED_LEASE : Kind.LEASE;
   }
 
   void start() {
@@ -62,7 +71,7 @@ final class Registry {
     if (stopped) {
       lease.release();
     } else {
-      lease.attach(SERVICE + lease.id);
+      lease.attach((instances.size() % 2 == 0 ? SERVICE : RELAYED) + lease.id);
     }
   }
 }

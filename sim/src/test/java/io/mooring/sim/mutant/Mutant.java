@@ -358,14 +358,14 @@ enum Mutant {
   LOCK_HELD(
       "the expiry guard holds the lease of a lock",
       "L11",
-      "lease.ExpiryGuard",
-      "lease.hasLock = keys.hasLock();",
-      ""),
+      "outage.HoldPolicy",
+      "if (overdue.kind == Kind.LOCK) {",
+      "if (overdue.ttlNs < 0) {"),
   HOLD_WITHOUT_BOUND(
       "the expiry guard holds a short lease as long as a long one",
       "L11",
-      "lease.ExpiryGuard",
-      "HOLD_TTLS * Math.min(ttlNs(slot), MAX_HOLD_NS / HOLD_TTLS)",
+      "outage.HoldPolicy",
+      "HOLD_TTLS * Math.min(overdue.ttlNs, MAX_HOLD_NS / HOLD_TTLS)",
       "MAX_HOLD_NS"),
   INHERITED_LEASE_HELD(
       "a new leader takes all leases for regularly renewed ones",
@@ -375,9 +375,10 @@ enum Mutant {
       """
       queue.set(slot, CHECKPOINTED, lease.remainingSeconds() > 0);
       if (extraNs > 0) {
-        guard.renewing(slot, loop.nowNs() - seconds(lease.ttlSeconds()));
+        late.renewing(slot, clock.nowNs() - seconds(lease.ttlSeconds()));
         queue.set(slot, RENEWED, true);
-        guard.renewing(slot, loop.nowNs());
+        late.renewing(slot, clock.nowNs());
+        extraNs = 0;
       }
       """),
   WALL_CLOCK_LEASE(

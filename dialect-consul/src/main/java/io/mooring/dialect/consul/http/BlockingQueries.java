@@ -2,6 +2,7 @@ package io.mooring.dialect.consul.http;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -58,7 +59,7 @@ public final class BlockingQueries {
 
   /** An election takes less. A member without a leader for so long is cut off from a majority. */
   private static final long LEADERLESS_NS =
-      TimeUnit.SECONDS.toNanos(ConsulLimits.LEADERLESS_SECONDS);
+      TimeUnit.SECONDS.toNanos(DialectLimits.LEADERLESS_SECONDS);
 
   private static final long LEADER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
 

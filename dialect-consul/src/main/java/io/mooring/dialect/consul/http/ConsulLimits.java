@@ -30,8 +30,5 @@ public final class ConsulLimits {
   /** Sessions in all namespaces. A further one is refused. */
   public static final int SESSIONS = 50_000;
 
-  /** Time without a leader after which a member ends blocking queries, unless stale. */
-  public static final int LEADERLESS_SECONDS = 3;
-
   private ConsulLimits() {}
 }

@@ -4,6 +4,7 @@ import io.mooring.api.error.Code;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
@@ -63,8 +64,8 @@ public final class SessionChecks implements LeaderTask.Duty {
    */
   private record Dependencies(Agent agent, List<String> checkIds, boolean needsRecord) {
 
-    static Dependencies parse(StoredKey key) {
-      Fields stored = JsonFields.stored(key.json());
+    static Dependencies parse(JsonObject value) {
+      Fields stored = JsonFields.stored(value);
       String namespace = stored.text("namespace");
       return new Dependencies(
           new Agent(
@@ -81,6 +82,34 @@ public final class SessionChecks implements LeaderTask.Duty {
           .put("checks", new JsonArray(checkIds))
           .put("needsRecord", needsRecord)
           .encode();
+    }
+  }
+
+  /** Tells the member which checks it must not hold, since they would keep a session alive. */
+  public static final class Format implements Dependents.Format {
+
+    @Override
+    public String sessionsPrefix() {
+      return OwnKeys.DEPENDENCIES;
+    }
+
+    @Override
+    public String sessionsMark() {
+      return OwnKeys.LAST_SESSION;
+    }
+
+    @Override
+    public List<Dependents.NodeCheck> checksOf(JsonObject session) {
+      Dependencies needs = Dependencies.parse(session);
+      InstanceName node = NodeRecord.keyOf(needs.agent);
+      return needs.checkIds.stream().map(id -> new Dependents.NodeCheck(node, id)).toList();
+    }
+
+    @Override
+    public @Nullable InstanceName nodeOf(Namespace namespace, Instance instance) {
+      return ConsulDetails.isConsuls(instance)
+          ? NodeRecord.keyOf(new Agent(namespace, ConsulDetails.of(instance).node().name()))
+          : null;
     }
   }
 
@@ -248,7 +277,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   private boolean mustEnd(StoredKey key, Reading reading, Failures failures) {
-    Dependencies needs = Dependencies.parse(key);
+    Dependencies needs = Dependencies.parse(key.json());
     List<Problem> problems = problemsOf(reading, needs);
     Namespace namespace = needs.agent.namespace();
     if (reading.view().isIncomplete(namespace) && problems.removeIf(Problem::isAbsence)) {

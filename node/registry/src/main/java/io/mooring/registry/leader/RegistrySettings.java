@@ -7,7 +7,7 @@ import io.mooring.config.DialectSettings;
 import io.mooring.config.DnsSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.catalogue.Source;
-import io.mooring.lease.GuardedPrefix;
+import io.mooring.outage.GuardedPrefix;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
 import java.util.Map;

@@ -21,6 +21,7 @@ import io.mooring.base.MemberInfo;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.lease.LeaseExpiry;
@@ -138,6 +139,7 @@ public final class MemberFixture implements AutoCloseable {
   private LeaseExpiry noExpiry() {
     return new LeaseExpiry(
         leaseLoop,
+        Clock.of(leaseLoop),
         consensus,
         consensus,
         INFO.memberId(),

@@ -218,6 +218,23 @@ public final class ClusterDriver implements ClusterControl {
     }
     log.note("advance by " + time);
     MemberSlot leader = members.awaitLeader();
+    List<CompletableFuture<Integer>> prepared =
+        members.all().stream().map(MemberSlot::prepareAdvance).toList();
+    int jumps = 1;
+    for (MemberSlot member : members.majority()) {
+      CompletableFuture<Integer> own = prepared.get(members.all().indexOf(member));
+      members.await("the leases and health checks that are due", own::isDone);
+      jumps = Math.max(jumps, own.exceptionally(failure -> 1).join());
+    }
+    for (Duration rest = time; jumps > 0; jumps--) {
+      Duration part = rest.dividedBy(jumps);
+      jump(leader, part);
+      rest = rest.minus(part);
+    }
+  }
+
+  /** Sets all clocks ahead, and waits for the effects. */
+  private void jump(MemberSlot leader, Duration time) {
     List<CompletableFuture<Long>> all =
         members.all().stream().map(member -> member.advance(time)).toList();
     CompletableFuture<Long> expired = all.get(members.all().indexOf(leader));

@@ -232,6 +232,11 @@ final class MemberSlot {
     cutOff = memberIds;
   }
 
+  /** See {@link ControlledMember#prepareAdvance}. */
+  CompletableFuture<Integer> prepareAdvance() {
+    return life == null ? CompletableFuture.completedFuture(1) : life.member.prepareAdvance();
+  }
+
   /** See {@link ControlledMember#advance}. */
   CompletableFuture<Long> advance(Duration time) {
     clockOffset = clockOffset.plus(time);

@@ -17,7 +17,7 @@ enum PlantedBug {
   G2_NO_GRACE_FOR_EUREKA(
       "it.registry.model.RegistryModelIT#theClientsOfAHungMemberStayAndTheDeadLeaveAfterTheGrace",
       "G2: pay/eureka-\\d+ is ABSENT",
-      "catalogue.RelayedKeys",
+      "catalogue.Dependents",
       "List.of(\"\", \"api\")",
       "List.of(\"\", \"api\", \"eureka\")"),
 

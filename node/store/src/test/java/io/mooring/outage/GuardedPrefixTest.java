@@ -1,4 +1,4 @@
-package io.mooring.lease;
+package io.mooring.outage;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package io.mooring.lease;
+package io.mooring.outage;
 
 import com.google.protobuf.ByteString;
 import java.util.List;

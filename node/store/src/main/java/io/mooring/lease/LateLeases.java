@@ -2,10 +2,16 @@ package io.mooring.lease;
 
 import com.google.protobuf.TextFormat;
 import io.mooring.base.Check;
-import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Clock;
 import io.mooring.lease.LeaseKeys.Group;
 import io.mooring.lease.LeaseKeys.Share;
 import io.mooring.lease.LeaseKeys.Summary;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.HoldPolicy;
+import io.mooring.outage.HoldPolicy.History;
+import io.mooring.outage.HoldPolicy.Kind;
+import io.mooring.outage.Loss;
+import io.mooring.outage.Outages;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import it.unimi.dsi.fastutil.objects.ObjectArrayList;
 import java.util.LinkedHashMap;
@@ -14,15 +20,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a service registry from emptying itself; off until it is {@link #enable enabled}. When a
- * network splits, thousands of healthy instances miss their renewals. The guard holds their leases
- * past the deadline, and a renewal that comes late still saves its lease.
+ * The leases that have missed their renewals, and what the {@link HoldPolicy} must know of them.
+ * Off until it is {@link #enable enabled}. A renewal that comes late still saves a held lease.
  *
  * <pre>
  *             renewed in time             a quarter of                deadline, and
- *             for half a TTL              the TTL is left             its group is held
+ *             for half a TTL              the TTL is left             the policy holds it
  *   ordinary ────────────────► regular ─────────────────► runs out ──────────────────► held
  *      ▲                                                      │                          │
  *      └────────────────────────── renewed ───────────────────┴──────────────────────────┘
@@ -30,31 +37,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Clients renew after a third of the TTL, so healthy leases never run out, and an outage is seen
  * before its first lease expires. For example, 3,000 of 10,000 instances with a TTL of 60 s lose
- * their network. When the first lease should expire, 2,250 have less than 15 s left. {@link
- * ExpiryHold} decides whether that is too many, among all leases or under a {@link GuardedPrefix}.
+ * their network. When the first lease should expire, 2,250 have less than 15 s left. A {@link Loss}
+ * tells whether that is too many, among all leases or under a {@link GuardedPrefix}.
  *
- * <p>When the cluster itself is the cause, the share does not matter. A {@link Summary#relayed
- * relayed} lease, such as that of an Eureka instance, is then held for its {@link OutageGrace}
- * (G2), regular or not. To know its keys by the deadline, the guard lets every lease run out while
- * the grace is on, but counts only the regular ones.
- *
- * <p>A hold breaks the guarantee that a lease ends on time, so it has narrow limits (L11):
- *
- * <ul>
- *   <li>Only a lease that this leader saw renewed regularly is counted, or held with its group.
- *       Such a hold therefore ends with the term, and the next leader cannot begin it again.
- *   <li>It lasts at most {@link #HOLD_TTLS} times the lease's TTL, and {@link #MAX_HOLD_NS}.
- *   <li>A lease with any key of a client of etcd's API is not relayed, and gets no grace.
- *   <li>A lease with the key of a lock or an election is never held, nor one whose keys are
- *       unknown. They are read when the lease begins to run out, and again while it is held.
- * </ul>
+ * <p>Every lease runs out, but only the regular ones are counted. The {@link Kind} of a lease
+ * follows from its keys. They are read when it begins to run out, and again while it is held. A
+ * lease whose keys are unknown is not held.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */
-final class ExpiryGuard {
+final class LateLeases {
 
-  static final int HOLD_TTLS = 5;
-  static final long MAX_HOLD_NS = TimeUnit.MINUTES.toNanos(5);
+  private static final Logger LOG = LoggerFactory.getLogger(LateLeases.class);
 
   /** Least time between two reviews of the holds, and two batches of routine look-ups. */
   private static final long REVIEW_NS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -65,7 +59,7 @@ final class ExpiryGuard {
   /** The longest that an {@link RunningOut#overdue overdue} lease waits for its keys. */
   private static final long OVERDUE_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
-  private final Loop loop;
+  private final Clock clock;
   private final DeadlineQueue queue;
   private final LeaseMeter meter;
 
@@ -74,8 +68,8 @@ final class ExpiryGuard {
 
   private @Nullable KeyLookups<RunningOut> lookups;
 
-  /** Null if there is no grace after outages. */
-  private @Nullable OutageGrace grace;
+  /** By slot: when a lease was last renewed, granted or inherited. */
+  private final LongArrayList seenNs = new LongArrayList();
 
   /** By slot: the first of the renewals of a lease that have followed each other in time. */
   private final LongArrayList seriesStartNs = new LongArrayList();
@@ -83,15 +77,17 @@ final class ExpiryGuard {
   /** The leases with the flag {@link Lessor#RUNNING_OUT}, by slot. */
   private final ObjectArrayList<@Nullable RunningOut> runningOut = new ObjectArrayList<>();
 
-  private ExpiryHold all = allLeases(0, 0);
+  private Loss all = allLeases(0, 0);
 
   /** The groups of keys that have a lease which runs out. */
-  private final Map<Group, ExpiryHold> groups = new LinkedHashMap<>();
+  private final Map<Group, Loss> groups = new LinkedHashMap<>();
 
   private long reviewedNs;
 
   /** The number of leases that are {@link RunningOut#inGrace}. */
   private int leasesInGrace;
+
+  private long quietUntilNs;
 
   /** A lease with less than a quarter of its TTL left. */
   private static final class RunningOut {
@@ -101,7 +97,7 @@ final class ExpiryGuard {
     /** Whether it was regular, and therefore counts in its groups. */
     boolean counted;
 
-    /** Whether it was past its deadline when it began to run out, as after a {@link TimeSkip}. */
+    /** Whether it was past its deadline when it began to run out, as after a jump. */
     boolean overdue;
 
     /** Whether it has been held for its grace. */
@@ -109,9 +105,10 @@ final class ExpiryGuard {
 
     long baseline;
     List<Part> parts = List.of();
-    boolean keysKnown;
-    boolean hasLock;
-    boolean relayed;
+
+    /** Null until its keys have been read. */
+    @Nullable Kind kind;
+
     long keysReadNs;
 
     RunningOut(int slot, long beganNs) {
@@ -121,10 +118,10 @@ final class ExpiryGuard {
   }
 
   /** What a lease that runs out contributes to a group of keys. */
-  private record Part(Group group, ExpiryHold hold, int keys, long baseline) {}
+  private record Part(Group group, Loss loss, int keys, long baseline) {}
 
-  ExpiryGuard(Loop loop, DeadlineQueue queue, LeaseMeter meter) {
-    this.loop = loop;
+  LateLeases(Clock clock, DeadlineQueue queue, LeaseMeter meter) {
+    this.clock = clock;
     this.queue = queue;
     this.meter = meter;
   }
@@ -133,17 +130,15 @@ final class ExpiryGuard {
   void enable(GuardSettings enabled) {
     settings = enabled;
     lookups = new KeyLookups<>(enabled.keys(), lease -> queue.id(lease.slot), this::keysFound);
-    Outages outages = enabled.outages();
-    grace = outages == null ? null : new OutageGrace(outages, queue);
+    quietUntilNs = clock.nowNs();
     reset();
   }
 
   /** Forgets all leases, because this member does not lead any more. */
   void reset() {
     forgetStates();
-    if (grace != null) {
-      grace.clear();
-    }
+    seenNs.clear();
+    seenNs.trim();
   }
 
   /** Makes all leases ordinary ones. The caller clears their flags. */
@@ -154,28 +149,18 @@ final class ExpiryGuard {
       seriesStartNs.clear();
       runningOut.clear();
       groups.clear();
-      reviewedNs = loop.nowNs();
+      reviewedNs = clock.nowNs();
       leasesInGrace = 0;
       meter.held = 0;
     }
   }
 
-  /** See {@link Outages#observe}. */
-  void observeOutages() {
-    if (settings != null && settings.outages() != null) {
-      settings.outages().observe();
-    }
+  private static Loss allLeases(int percent, int minLeases) {
+    return Loss.ofLeases("leases", percent == 0 ? 100 : percent, minLeases);
   }
 
-  /** See {@link Outages#skip}. */
-  void skipOutages(long ns) {
-    if (settings != null && settings.outages() != null) {
-      settings.outages().skip(ns);
-    }
-  }
-
-  private static ExpiryHold allLeases(int percent, int minLeases) {
-    return new ExpiryHold("leases", percent == 0 ? 100 : percent, minLeases);
+  private Outages outages() {
+    return Check.present(settings, "the expiry guard is off").outages();
   }
 
   private KeyLookups<RunningOut> lookups() {
@@ -184,10 +169,13 @@ final class ExpiryGuard {
 
   // The states of a lease.
 
-  /** Records that a lease has been added to the queue. */
-  void added(int slot) {
-    if (grace != null) {
-      grace.started(slot);
+  /** Records that the TTL of a lease starts now. */
+  void started(int slot, long nowNs) {
+    if (settings != null) {
+      if (slot >= seenNs.size()) {
+        seenNs.size(Math.max(slot + 1, 2 * seenNs.size()));
+      }
+      seenNs.set(slot, nowNs);
     }
   }
 
@@ -196,9 +184,7 @@ final class ExpiryGuard {
     if (settings == null) {
       return;
     }
-    if (grace != null) {
-      grace.started(slot);
-    }
+    started(slot, nowNs);
     boolean late = queue.has(slot, Lessor.RUNNING_OUT) || runsOutNs(slot) - nowNs <= 0;
     if (late || !queue.has(slot, Lessor.RENEWED)) {
       forget(slot, true);
@@ -230,7 +216,7 @@ final class ExpiryGuard {
       runningOut.set(slot, null);
       lookups().cancel(lease);
       if (lease.counted) {
-        all.endRunningOut(1, lease.baseline);
+        all.remove(1, lease.baseline);
       }
       if (lease.inGrace) {
         leasesInGrace--;
@@ -248,8 +234,7 @@ final class ExpiryGuard {
   }
 
   private boolean mayRunOut(int slot) {
-    return queue.has(slot, Lessor.REGULAR)
-        || (grace != null && !queue.has(slot, Lessor.RUNNING_OUT));
+    return settings != null && !queue.has(slot, Lessor.RUNNING_OUT);
   }
 
   /**
@@ -264,7 +249,7 @@ final class ExpiryGuard {
     lease.overdue = queue.deadlineNs(slot) - nowNs <= 0;
     lease.counted = queue.has(slot, Lessor.REGULAR);
     if (lease.counted) {
-      lease.baseline = all.beginRunningOut(1);
+      lease.baseline = all.add(1);
     }
     queue.set(slot, Lessor.REGULAR, false);
     queue.set(slot, Lessor.RUNNING_OUT, true);
@@ -289,86 +274,96 @@ final class ExpiryGuard {
   // The keys of leases that run out.
 
   private void keysFound(RunningOut lease, Summary keys) {
-    if (lease.keysKnown) {
+    if (lease.kind != null) {
       keys.shares().forEach(this::resizeGroup); // instances may have been replaced
     } else if (lease.counted && !keys.shares().isEmpty()) {
       lease.parts = keys.shares().stream().map(this::joinGroup).toList();
     }
-    lease.keysKnown = true;
-    lease.keysReadNs = loop.nowNs();
-    lease.hasLock = keys.hasLock();
-    lease.relayed = keys.relayed();
-    if (lease.hasLock) {
+    lease.kind = keys.kind();
+    lease.keysReadNs = clock.nowNs();
+    if (keys.kind() == Kind.LOCK) {
       queue.dueBy(lease.slot, queue.deadlineNs(lease.slot));
     }
   }
 
   private Part joinGroup(Share share) {
-    ExpiryHold hold = groups.computeIfAbsent(share.group(), ExpiryGuard::keysUnder);
-    hold.resize(share.groupKeys());
-    return new Part(share.group(), hold, share.keys(), hold.beginRunningOut(share.keys()));
+    Loss loss = groups.computeIfAbsent(share.group(), LateLeases::keysUnder);
+    loss.resize(share.groupKeys());
+    return new Part(share.group(), loss, share.keys(), loss.add(share.keys()));
   }
 
   private void resizeGroup(Share share) {
-    ExpiryHold hold = groups.get(share.group());
-    if (hold != null) {
-      hold.resize(share.groupKeys());
+    Loss loss = groups.get(share.group());
+    if (loss != null) {
+      loss.resize(share.groupKeys());
     }
   }
 
-  private static ExpiryHold keysUnder(Group group) {
+  private static Loss keysUnder(Group group) {
     String what = "keys under " + TextFormat.escapeBytes(group.prefix());
-    return new ExpiryHold(what, group.rule().percent(), 1);
+    return Loss.ofLeases(what, group.rule().percent(), 1);
   }
 
   private void leaveGroup(Part part, boolean keepsKeys) {
-    part.hold.endRunningOut(part.keys, part.baseline);
-    part.hold.addHealthy(keepsKeys ? part.keys : 0);
-    if (part.hold.leasesRunningOut() == 0) {
-      part.hold.decide(loop.nowNs()); // logs the end of a hold
+    part.loss.remove(part.keys, part.baseline);
+    part.loss.addHealthy(keepsKeys ? part.keys : 0);
+    if (part.loss.silentCount() == 0) {
+      part.loss.decide(clock.nowNs()); // logs the end of a hold
       groups.remove(part.group);
     }
   }
 
   // Whether leases are held.
 
-  /** Returns whether a lease that is past its deadline is held, so that a renewal is welcome. */
-  boolean holds(int slot, long nowNs) {
-    if (!queue.has(slot, Lessor.RUNNING_OUT)) {
-      return false;
+  /** Returns for how much longer a lease that is past its deadline is held; 0 if it is not. */
+  long holdNs(int slot, long nowNs) {
+    RunningOut lease = queue.has(slot, Lessor.RUNNING_OUT) ? runningOut(slot) : null;
+    if (lease == null || lease.kind == null) {
+      return 0;
     }
-    RunningOut lease = runningOut(slot);
-    if (!lease.keysKnown || lease.hasLock) {
-      return false;
+    Kind kind = lease.kind;
+    boolean groupIsLost = lease.counted && isInLostGroup(lease, nowNs);
+    long holdNs = askPolicy(lease, kind, groupIsLost, nowNs);
+    if (holdNs > 0 && !groupIsLost && !lease.inGrace) {
+      beginGrace(lease, nowNs);
     }
-    boolean held = holdsWithGroup(lease, nowNs) || holdsForGrace(lease);
-    if (held && nowNs - lease.keysReadNs >= KEYS_MAX_AGE_NS) {
+    if (holdNs > 0 && nowNs - lease.keysReadNs >= KEYS_MAX_AGE_NS) {
       lookups().addRoutine(lease);
     }
-    return held;
+    return holdNs;
   }
 
-  private boolean holdsWithGroup(RunningOut lease, long nowNs) {
-    if (!lease.counted || nowNs - groupHoldEndNs(lease.slot) >= 0) {
-      return false;
-    }
-    boolean held = all.decide(nowNs);
+  private boolean isInLostGroup(RunningOut lease, long nowNs) {
+    boolean lost = all.decide(nowNs);
     for (Part part : lease.parts) {
-      held |= part.hold.decide(nowNs);
+      lost |= part.loss.decide(nowNs);
     }
-    return held;
+    return lost;
   }
 
-  private boolean holdsForGrace(RunningOut lease) {
-    if (grace == null || !lease.relayed || grace.remainingNs(lease.slot) == 0) {
-      return false;
+  private long askPolicy(RunningOut lease, Kind kind, boolean groupIsLost, long nowNs) {
+    int slot = lease.slot;
+    History history = lease.counted ? History.REGULAR : History.IRREGULAR;
+    HoldPolicy.Overdue overdue =
+        new HoldPolicy.Overdue(
+            kind,
+            queue.has(slot, Lessor.INHERITED) ? History.INHERITED : history,
+            ttlNs(slot),
+            seenNs.getLong(slot),
+            nowNs - queue.deadlineNs(slot),
+            groupIsLost);
+    return HoldPolicy.holdNs(overdue, outages().recent(), nowNs);
+  }
+
+  private void beginGrace(RunningOut lease, long nowNs) {
+    lease.inGrace = true;
+    leasesInGrace++;
+    if (nowNs - quietUntilNs >= 0) {
+      quietUntilNs = nowNs + HoldPolicy.MAX_HOLD_NS;
+      LOG.warn(
+          "instances have sent no heartbeat since a member fell silent or the cluster had no"
+              + " leader: their expiry is held for up to 5 minutes and one TTL");
     }
-    if (!lease.inGrace) {
-      lease.inGrace = true;
-      leasesInGrace++;
-      grace.warn();
-    }
-    return true;
   }
 
   /**
@@ -376,14 +371,14 @@ final class ExpiryGuard {
    * read its keys. A lease that ran out in the usual way never waits.
    */
   boolean awaitsKeys(int slot, long nowNs) {
-    if (grace == null || !queue.has(slot, Lessor.RUNNING_OUT)) {
+    if (!queue.has(slot, Lessor.RUNNING_OUT)) {
       return false;
     }
     RunningOut lease = runningOut(slot);
     return lease.overdue
-        && !lease.keysKnown
+        && lease.kind == null
         && nowNs - lease.beganNs < OVERDUE_WAIT_NS
-        && grace.remainingNs(slot) > 0;
+        && askPolicy(lease, Kind.RELAYED_LEASE, false, nowNs) > 0;
   }
 
   /** Returns the slots of the leases that run out; none unless some are held. */
@@ -392,26 +387,13 @@ final class ExpiryGuard {
         .filter(slot -> runningOut.get(slot) != null);
   }
 
-  /** Returns when a lease that is held now expires, at the latest by what is known now. */
-  long holdEndNs(int slot, long nowNs) {
-    RunningOut lease = runningOut(slot);
-    long graceNs = grace != null && lease.relayed ? grace.remainingNs(slot) : 0;
-    long groupHoldNs = lease.counted ? groupHoldEndNs(slot) - nowNs : 0;
-    return nowNs + Math.max(graceNs, groupHoldNs);
-  }
-
-  /** Returns when a lease expires even if its group is held. */
-  private long groupHoldEndNs(int slot) {
-    return queue.deadlineNs(slot) + HOLD_TTLS * Math.min(ttlNs(slot), MAX_HOLD_NS / HOLD_TTLS);
-  }
-
   /** Records that a lease which is held is about to be renewed. */
   void saved(int slot, long nowNs) {
     meter.saved.increment();
     RunningOut lease = runningOut(slot);
     if (lease.counted) {
       all.saved(nowNs);
-      lease.parts.forEach(part -> part.hold.saved(nowNs));
+      lease.parts.forEach(part -> part.loss.saved(nowNs));
     }
   }
 
@@ -423,11 +405,11 @@ final class ExpiryGuard {
     reviewedNs = nowNs;
     lookups().start();
     int heldInGroups = 0; // a lease counts once in each of its groups
-    for (ExpiryHold hold : groups.values()) {
-      heldInGroups += hold.isHolding() && hold.decide(nowNs) ? hold.leasesRunningOut() : 0;
+    for (Loss loss : groups.values()) {
+      heldInGroups += loss.isHolding() && loss.decide(nowNs) ? loss.silentCount() : 0;
     }
     boolean holdsAll = all.isHolding() && all.decide(nowNs);
-    int leases = all.leasesRunningOut();
+    int leases = all.silentCount();
     int heldWithGroups = holdsAll ? leases : Math.min(leases, heldInGroups);
     meter.held = Math.max(heldWithGroups, leasesInGrace); // a lease may be among both
   }

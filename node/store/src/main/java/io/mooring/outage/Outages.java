@@ -1,7 +1,8 @@
-package io.mooring.lease;
+package io.mooring.outage;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Clock;
+import io.mooring.outage.HoldPolicy.Outage;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
 import java.util.ArrayList;
@@ -10,36 +11,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
  * The recent times in which the cluster has left clients without answers, as this member saw them.
  * Each member keeps its own record, so a new leader knows what happened before its election.
  *
- * <p>The clients of other registries do not return the moment an outage ends. They stay with one
- * member, wait minutes for its answer, and double their pause after each request that hangs. Such a
- * pause is at most one interval longer than the outage so far, which gives each outage a time by
- * which its clients are back:
+ * <p>An outage is a time without a link to another member, a time without a leader, or a pause of
+ * this process. The {@link HoldPolicy} says when its clients are back.
  *
- * <pre>
- *   outage                        its clients are back             but at the latest
- *   no link to another member     its length after its end         5 minutes after its beginning
- *   no leader, or a pause of      its length after its end         5 minutes after its end
- *     this process
- *   a start without a leader      5 minutes after its end: its length is unknown
- * </pre>
- *
- * <p>The limit for a silent member counts from the beginning, since its clients can turn to others.
- *
- * <p>Times are those of {@link #nowNs}. Confined to the event loop of {@link LeaseExpiry}, unless a
- * method says otherwise.
+ * <p>One loop makes the observations; any thread may read them.
  */
 public final class Outages {
-
-  /** It covers the three minutes for which Spring's Eureka client waits for an answer. */
-  static final long MAX_RETURN_NS = TimeUnit.MINUTES.toNanos(5);
 
   /** The key of the outage that concerns all members. No member has this id. */
   private static final long CLUSTER = 0;
@@ -47,16 +30,7 @@ public final class Outages {
   /** A link that flaps forgets its oldest outages beyond this number. */
   private static final int MAX_ENDED = 1_000;
 
-  /**
-   * An outage.
-   *
-   * @param beganNs when this member noticed it
-   * @param lengthNs so far
-   * @param returnNs when its clients are back; it may move while the outage lasts
-   */
-  record Outage(long beganNs, long lengthNs, long returnNs) {}
-
-  private final Loop loop;
+  private final Clock clock;
   private final Consensus consensus;
   private final MemberLinks links;
   private final Supplier<List<Member>> members;
@@ -68,9 +42,7 @@ public final class Outages {
 
   private final List<Outage> ended = new ArrayList<>();
   private boolean hasKnownLeader;
-  private long observedNs;
 
-  private final AtomicLong skippedNs = new AtomicLong();
   private volatile List<Outage> recent = List.of();
   private volatile int silentMembers;
 
@@ -78,16 +50,16 @@ public final class Outages {
    * Begins the record of a member that has started.
    *
    * @param members returns the members of the cluster, with or without this one
-   * @param minPauseNs a longer time between two calls of {@link #observe} is a pause
+   * @param minPauseNs a shorter pause is no outage
    */
   public Outages(
-      Loop loop,
+      Clock clock,
       Consensus consensus,
       MemberLinks links,
       Supplier<List<Member>> members,
       long memberId,
       long minPauseNs) {
-    this.loop = loop;
+    this.clock = clock;
     this.consensus = consensus;
     this.links = links;
     this.members = members;
@@ -95,56 +67,48 @@ public final class Outages {
     this.minPauseNs = minPauseNs;
   }
 
-  /** Returns the number of other members to which this one has no link. Any thread. */
+  /** Returns the number of other members to which this one has no link. */
   public int silentMembers() {
     return silentMembers;
   }
 
   /**
-   * Returns for how long the clients of all outages of some length have been back. Any thread.
+   * Returns for how long the clients of all outages of some length have been back.
    *
    * @return 0 while some may still be away; {@link Long#MAX_VALUE} without such a recent outage
    */
   public long sinceReturnNs(long minLengthNs) {
-    long nowNs = nowNs();
+    long nowNs = clock.nowNs();
     long sinceNs = Long.MAX_VALUE;
     for (Outage outage : recent) {
-      if (outage.lengthNs >= minLengthNs) {
-        sinceNs = Math.min(sinceNs, Math.max(0, nowNs - outage.returnNs));
+      if (outage.lengthNs() >= minLengthNs) {
+        sinceNs = Math.min(sinceNs, Math.max(0, nowNs - outage.returnNs()));
       }
     }
     return sinceNs;
   }
 
-  /** Returns the loop's time, plus what tests have {@link #skip skipped}. Any thread. */
-  long nowNs() {
-    return loop.nowNs() + skippedNs.get();
-  }
-
-  /** Returns the current outages, and those whose clients were back less than 5 minutes ago. */
-  List<Outage> recent() {
+  /** Returns the current outages, and those that may still give a grace. */
+  public List<Outage> recent() {
     return recent;
   }
 
-  /** Lets time pass at once, in which the current outages go on. */
-  void skip(long ns) {
-    observe();
-    skippedNs.addAndGet(ns);
-    observedNs += ns;
-    observe();
+  /** Records a pause that the {@link PauseDetector} has found, and that has ended now. */
+  public void paused(long lengthNs) {
+    if (hasKnownLeader && lengthNs >= minPauseNs) {
+      long nowNs = clock.nowNs();
+      ended.add(Outage.ofCluster(nowNs - lengthNs, nowNs));
+      publish(nowNs);
+    }
   }
 
   /** Looks at the leader and the links. Called on each tick, once the member serves. */
-  void observe() {
-    long nowNs = nowNs();
+  public void observe() {
+    long nowNs = clock.nowNs();
     long leaderId = consensus.status().leaderId();
-    if (hasKnownLeader && nowNs - observedNs > minPauseNs) {
-      ended.add(outage(CLUSTER, observedNs, nowNs));
-    }
-    observedNs = nowNs;
     if (!hasKnownLeader && leaderId == memberId) {
       // No other member led when this one started, so all may have been down for long.
-      ended.add(new Outage(nowNs, 0, nowNs + MAX_RETURN_NS));
+      ended.add(Outage.ofUnknownLength(nowNs));
     }
     hasKnownLeader |= leaderId != 0;
 
@@ -176,7 +140,7 @@ public final class Outages {
   }
 
   private void publish(long nowNs) {
-    ended.removeIf(outage -> nowNs - outage.returnNs >= MAX_RETURN_NS);
+    ended.removeIf(outage -> nowNs - outage.returnNs() >= HoldPolicy.MAX_HOLD_NS);
     ended.subList(0, Math.max(0, ended.size() - MAX_ENDED)).clear();
     List<Outage> all = new ArrayList<>(ended);
     ongoing.forEach((source, beganNs) -> all.add(outage(source, beganNs, nowNs)));
@@ -185,10 +149,8 @@ public final class Outages {
 
   /** Describes an outage that has lasted until some time. */
   private static Outage outage(long source, long beganNs, long untilNs) {
-    long lengthNs = untilNs - beganNs;
-    if (source == CLUSTER) {
-      return new Outage(beganNs, lengthNs, untilNs + Math.min(lengthNs, MAX_RETURN_NS));
-    }
-    return new Outage(beganNs, lengthNs, beganNs + Math.min(2 * lengthNs, MAX_RETURN_NS));
+    return source == CLUSTER
+        ? Outage.ofCluster(beganNs, untilNs)
+        : Outage.ofMember(beganNs, untilNs);
   }
 }

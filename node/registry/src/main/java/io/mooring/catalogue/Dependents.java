@@ -1,0 +1,161 @@
+package io.mooring.catalogue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.machine.mvcc.KeyValueCodec;
+import io.mooring.outage.HoldPolicy;
+import io.mooring.outage.HoldPolicy.Kind;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what depends on a lease or a check of the registry, which the {@link HoldPolicy} must know:
+ * an instance of a dialect, a session with its locks, or the instances on a node. Any thread.
+ */
+public final class Dependents {
+
+  /** The JSON API attaches an instance only to a lease that its caller renews through etcd's. */
+  private static final List<String> SELF_RENEWING_ORIGINS = List.of("", "api");
+
+  /** How a dialect stores its sessions, and the nodes of its instances. Any thread. */
+  public interface Format {
+
+    /** Returns the prefix that has a key for each session which depends on checks. */
+    String sessionsPrefix();
+
+    /** Returns a key that is written whenever a session is created or deleted. */
+    String sessionsMark();
+
+    /** Returns the checks that end a session, from the value of its key. */
+    List<NodeCheck> checksOf(JsonObject session);
+
+    /** Returns the node of an instance, stored or not; null for an instance of another protocol. */
+    @Nullable InstanceName nodeOf(Namespace namespace, Instance instance);
+  }
+
+  /** A check of a node, or of any instance on that node. */
+  public record NodeCheck(InstanceName node, String id) {}
+
+  /** The checks on which sessions depend, as of a revision of {@link Format#sessionsMark}. */
+  private record SessionChecks(long revision, Set<NodeCheck> checks) {}
+
+  private final List<Format> formats;
+  private final Map<Format, SessionChecks> cache = new ConcurrentHashMap<>();
+
+  public Dependents(List<Format> formats) {
+    this.formats = formats;
+  }
+
+  /** Returns the kind of a lease that has only this key. On a reader thread. */
+  public Kind kindOfKey(CatalogueView view, Snapshot store, ByteString keyBytes) {
+    String key = keyBytes.toStringUtf8();
+    Namespace namespace = Namespace.ofKey(key);
+    if (key.startsWith(namespace.keys().alive())) {
+      InstanceName owner = KeyNames.ownerOfAlive(namespace, keyBytes.toByteArray());
+      boolean locks =
+          owner != null
+              && key.startsWith(owner.alivePrefix())
+              && hasSession(view, store, owner, key.substring(owner.alivePrefix().length()));
+      return locks ? Kind.LOCK : Kind.RELAYED_LEASE;
+    }
+    for (String directory : List.of(namespace.keys().serving(), namespace.keys().standby())) {
+      if (key.startsWith(directory)
+          && isOfDialect(view, namespace, key.substring(directory.length()))) {
+        return Kind.RELAYED_LEASE;
+      }
+    }
+    return Kind.LEASE;
+  }
+
+  private static boolean isOfDialect(CatalogueView view, Namespace namespace, String path) {
+    int slash = path.indexOf('/');
+    if (slash <= 0) {
+      return false;
+    }
+    ServiceName service = new ServiceName(namespace, path.substring(0, slash));
+    Instance instance = view.instance(new InstanceName(service, path.substring(slash + 1)));
+    return instance != null && !SELF_RENEWING_ORIGINS.contains(instance.origin().via());
+  }
+
+  /** Returns the kind of a probe of an instance or a node. On a reader thread. */
+  public Kind kindOfProbe(CatalogueView view, Snapshot store, InstanceName owner, String checkId) {
+    return hasSession(view, store, owner, checkId) ? Kind.LOCK : Kind.PROBE;
+  }
+
+  private boolean hasSession(
+      CatalogueView view, Snapshot store, InstanceName owner, String checkId) {
+    Instance instance = view.instance(owner);
+    for (Format format : formats) {
+      Set<NodeCheck> checks = sessionChecks(format, store);
+      if (instance != null && !checks.isEmpty()) {
+        ServiceName service = owner.service();
+        InstanceName node =
+            service.ofNodes() ? owner : format.nodeOf(service.namespace(), instance);
+        if (node != null && checks.contains(new NodeCheck(node, checkId))) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private Set<NodeCheck> sessionChecks(Format format, Snapshot store) {
+    Version mark = store.get(format.sessionsMark().getBytes(UTF_8), Long.MAX_VALUE, false);
+    if (mark == null) {
+      return Set.of();
+    }
+    SessionChecks known = cache.get(format);
+    if (known == null || known.revision != mark.modRevision()) {
+      known = new SessionChecks(mark.modRevision(), readSessionChecks(format, store));
+      cache.put(format, known);
+    }
+    return known.checks;
+  }
+
+  private static Set<NodeCheck> readSessionChecks(Format format, Snapshot store) {
+    Set<NodeCheck> checks = new HashSet<>();
+    KeyRange keys = KeyRange.ofPrefix(ByteString.copyFromUtf8(format.sessionsPrefix()));
+    try (VersionCursor sessions = store.range(keys.from(), keys.to(), Long.MAX_VALUE)) {
+      while (sessions.next()) {
+        String value = KeyValueCodec.parse(sessions.payload()).getValue().toStringUtf8();
+        try {
+          checks.addAll(format.checksOf(new JsonObject(value)));
+        } catch (DecodeException malformed) {
+          // It names no check, so none ends its session.
+        }
+      }
+    }
+    return checks;
+  }
+
+  /** Returns the instances of a namespace by their nodes. It looks at each instance. */
+  public Map<InstanceName, List<InstanceName>> byNode(CatalogueView view, Namespace namespace) {
+    Map<InstanceName, List<InstanceName>> byNode = new HashMap<>();
+    for (Service service : view.servicesOf(namespace)) {
+      for (Instance instance : service.allInstances()) {
+        for (Format format : formats) {
+          InstanceName node = format.nodeOf(namespace, instance);
+          if (node != null) {
+            byNode
+                .computeIfAbsent(node, any -> new ArrayList<>())
+                .add(new InstanceName(service.fullName(), instance.id()));
+          }
+        }
+      }
+    }
+    return byNode;
+  }
+}
